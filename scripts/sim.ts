@@ -5,10 +5,10 @@ import process from "node:process"
 import { fileURLToPath } from "node:url"
 import { parseArgs } from "node:util"
 import { checkers as bankCheckers } from "../test/simulation/bank/checkers.ts"
-import { features as bankFeatures, planOf as bankPlanOf } from "../test/simulation/bank/plan.ts"
+import { features as bankFeatures, planOf as bankPlanOf, planWithFailovers } from "../test/simulation/bank/plan.ts"
 import { safeCheckers } from "../test/simulation/bank/safes/checkers.ts"
 import { simulate as simulateBank } from "../test/simulation/bank/simulate.ts"
-import { transferCheckers } from "../test/simulation/bank/transferCheckers.ts"
+import { failoverCheckers, transferCheckers } from "../test/simulation/bank/transferCheckers.ts"
 import { checkers } from "../test/simulation/checkers/all.ts"
 import { checkers as evictionCheckers } from "../test/simulation/evictions/checkers.ts"
 import { planOf as evictionPlanOf } from "../test/simulation/evictions/plan.ts"
@@ -53,6 +53,7 @@ Simulates seeds one after the other, and prints what each checker has judged and
   --only A,B  of the script, only the steps of these numbers; for one seed
   --losses    only seeds in which a node with "eachCall" processes crashes or leaves
   --bank      simulates a bank with stores instead
+  --failovers of the bank, lets the database lose its last commits, and checks the sum of all balances
   --lives     simulates names that begin and end all the time instead; it chooses its own nodes, and has 130 steps
   --load      simulates work that takes processor time instead; it has no script, and chooses its own nodes
   --evictions simulates deaths and firewalls on a strict backend instead; it chooses its own nodes and steps
@@ -75,6 +76,7 @@ const OPTIONS = {
   only: { type: "string" },
   losses: { type: "boolean", default: false },
   bank: { type: "boolean", default: false },
+  failovers: { type: "boolean", default: false },
   lives: { type: "boolean", default: false },
   load: { type: "boolean", default: false },
   evictions: { type: "boolean", default: false },
@@ -148,6 +150,7 @@ const flags = [
   ...values.slow ? ["--slow", "--setup", setup] : values.lives ? ["--lives"] : ["--nodes", values.nodes],
   ...values.slow ? [] : ["--steps", steps],
   ...values.bank ? ["--bank"] : [],
+  ...values.failovers ? ["--failovers"] : [],
   ...values.load ? ["--load"] : [],
   ...values.evictions ? ["--evictions"] : [],
   ...values.rooms ? ["--rooms"] : [],
@@ -222,7 +225,11 @@ const runHere = (): Promise<Part> =>
     ? runSeeds((seed) => livesPlanOf(seed, { ...shape, without }), play)
     : values.bank
     ? runSeeds(
-      (seed) => bankPlanOf(seed, { ...shape, without: bankFeatures.filter((one) => without?.includes(one)) }),
+      (seed) =>
+        (values.failovers ? planWithFailovers : bankPlanOf)(seed, {
+          ...shape,
+          without: bankFeatures.filter((one) => without?.includes(one))
+        }),
       simulateBank
     )
     : runSeeds((seed) => planOf(seed, shape), simulate)
@@ -273,7 +280,7 @@ if (values.job) {
     : values.lives
     ? livesCheckers
     : values.bank
-    ? [...bankCheckers, ...transferCheckers, ...safeCheckers]
+    ? values.failovers ? failoverCheckers : [...bankCheckers, ...transferCheckers, ...safeCheckers]
     : checkers
   const names = values.programs ? [...rules.map(({ id }) => id), ...SITUATIONS] : used.map(({ name }) => name)
   const failures = parts.flatMap((part) => part.failures)

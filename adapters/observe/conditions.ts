@@ -29,6 +29,7 @@ export const CONDITIONS = [
   "QuorumLost",
   "StateUnreachable",
   "StoreOverloaded",
+  "WritesLost",
   "StateUnreadable",
   "ProcessesPause",
   "Quarantine",
@@ -59,6 +60,12 @@ const rules: Readonly<Record<ConditionName, ConditionRule>> = {
     advice: {
       "overloaded store":
         "look for locks; otherwise give the database or its link more capacity, or store less with each call"
+    }
+  },
+  WritesLost: {
+    of: "store",
+    advice: {
+      rollback: "repeat what these processes had acknowledged since then, and replicate the database synchronously"
     }
   },
   StateUnreadable: {

@@ -118,6 +118,12 @@ groups:
         annotations:
           summary: "The store has more requests than it can do"
           action: "sworm doctor says where, why, and what to do"
+      - alert: SwormWritesLost
+        expr: max by (job) (sworm_condition{condition="WritesLost"}) > 0
+        for: 1m
+        annotations:
+          summary: "The database has lost writes, and processes were rolled back"
+          action: "sworm doctor says where, why, and what to do"
       - alert: SwormStateUnreadable
         expr: max by (job) (sworm_condition{condition="StateUnreadable"}) > 0
         for: 5m

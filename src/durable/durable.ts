@@ -23,6 +23,7 @@ import { storedEnd } from "./end.ts"
 import { durableExit } from "./exit.ts"
 import { DurableNames } from "./names/durableNames.ts"
 import { Lives } from "./names/lives.ts"
+import { undoLostDeletions } from "./names/lostDeletions.ts"
 import { NameLookups } from "./names/nameLookups.ts"
 import { SleepScheduler } from "./names/sleep.ts"
 import { wakeOnGossip } from "./names/wakeOnGossip.ts"
@@ -65,6 +66,7 @@ export const makeDurable = (core: Core, dependencies: DurableDependencies): Dura
   const rows = store && new RowStore(core, store)
   const durable = new DurableNames(core, store)
   rows?.readRecord.connect(({ name, sworm }) => Effect.mapError(durable.read(sworm, name), (detail) => ({ detail })))
+  rows?.servers.changed.listen(() => core.parts.fork(undoLostDeletions(core, durable)))
   const upcalls: DurableParts["upcalls"] = {
     startWoken: new LateBound(),
     markSends: new LateBound(),

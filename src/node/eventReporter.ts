@@ -12,6 +12,8 @@ import { StoreFailures } from "./storeFailures.ts"
 
 /** A warning of the same kind is logged at most this often. */
 export const WARN_EVERY_MS = 5000
+/** How long processes that were rolled back after lost writes are reported. */
+export const ROLLBACK_TTL_MS = 60 * 60_000
 
 /** The counters of the events that indicate lost data or failed timers. */
 export const eventCounters: Partial<Record<SupervisorEvent["_tag"], Metric.Counter<number>>> = {
@@ -54,6 +56,8 @@ export class EventReporter {
    * because its process retains nothing about it.
    */
   spentTimer: Warning | undefined
+  /** The processes that were rolled back since the store has last lost writes: their number, the first, and the last time. */
+  rollbacks: (Warning & { readonly count: number }) | undefined
   readonly #parts: CoreParts
   readonly #warn: ReturnType<typeof throttledWarnings>
 
@@ -99,6 +103,14 @@ export class EventReporter {
     const { node, processes } = this.#parts
     const ref = { sworm, name, node: node.id, epoch: processes.get(sworm, name)?.epoch ?? 0 }
     this.emit({ _tag: "CastDropped", ref, ...dropped })
+  }
+
+  rolledBack(text: string): void {
+    const atMs = this.#parts.nowMs()
+    const earlier = this.rollbacks !== undefined && atMs - this.rollbacks.atMs < ROLLBACK_TTL_MS
+      ? this.rollbacks
+      : undefined
+    this.rollbacks = { text: earlier?.text ?? text, atMs, count: (earlier?.count ?? 0) + 1 }
   }
 
   timerFailed(ref: ProcessRef, timer: string, detail: string, isSpent: boolean): void {

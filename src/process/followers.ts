@@ -82,7 +82,11 @@ export class Followers {
           if (!this.hasAnyFollower) process.onLastReaderLeft()
         }))
     })
-    envelope.answer(Exit.succeed(view.middleware === undefined ? frames : protectView(process, envelope, view, frames)))
+    const check = process.snapshots?.awaitServerCheck()
+    const checked = check === undefined ? frames : Stream.unwrap(Effect.as(check, frames))
+    envelope.answer(
+      Exit.succeed(view.middleware === undefined ? checked : protectView(process, envelope, view, checked))
+    )
   }
 
   publish(): void {

@@ -4,7 +4,7 @@ import { importAdvice } from "../model/rows/removedStores.ts"
 import type { SnapshotStore } from "../SnapshotStore.ts"
 import { InvalidInput } from "../SwormError.ts"
 
-const REQUIRED: Readonly<Record<Exclude<keyof SnapshotStore, "isInMemory">, true>> = {
+const REQUIRED: Readonly<Record<Exclude<keyof SnapshotStore, "isInMemory" | "server">, true>> = {
   names: true,
   get: true,
   put: true,

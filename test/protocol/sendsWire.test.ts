@@ -46,7 +46,9 @@ describe("sends on the wire", () => {
     const [first, second] = delivery.sends.map(({ number, payload, span }) => [number, "Credit", payload, span])
     const fields = ["Bank", "ada", "1800000000000/a/1", "robert", "bo", "Account", [first, second], [9, 4], true]
     assert.deepStrictEqual(Wire.deliveryFormat.encode(delivery), fields)
-    assert.deepStrictEqual(Wire.deliveryFormat.decode(sent([...fields, "a later field"])), delivery)
+    assert.deepStrictEqual(Wire.deliveryFormat.decode(sent(fields)), delivery)
+    const bound = { ...delivery, boundTo: { store: "main", server: 7 } }
+    assert.deepStrictEqual(Wire.deliveryFormat.decode(sent([...fields, ["main", 7], "a later field"])), bound)
   })
 
   it("receipts keep their fixed fields", () => {

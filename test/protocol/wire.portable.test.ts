@@ -122,7 +122,13 @@ const anyValue = Schema.Union([
   }),
   Schema.TaggedStruct("Hosts", {
     key: text,
-    offer: Schema.Struct({ types: list(text, 0, 3), placement: text, maxChildren: count, machine: text })
+    offer: Schema.Struct({
+      types: list(text, 0, 3),
+      placement: text,
+      maxChildren: count,
+      machine: text,
+      hasSends: Schema.Boolean
+    })
   }),
   Schema.TaggedStruct("Meta", { key: text, stamp: count, value: Schema.UndefinedOr(Schema.NullOr(text)) }),
   Schema.TaggedStruct("GivenUp", {

@@ -181,6 +181,14 @@ export class RowCommitter implements Committer<LocalProcess>, ProcessStore<Local
     return this.#parts.records.settled(process)
   }
 
+  isOnCurrentServer(process: LocalProcess): boolean {
+    return this.#parts.rows.servers.isCurrent(process)
+  }
+
+  awaitServerCheck(): Effect.Effect<void> | undefined {
+    return this.#parts.rows.servers.awaitCheck()
+  }
+
   writeDeletion(process: LocalProcess): CommitStep {
     return this.#parts.rowWriter.end(process)
   }

@@ -32,8 +32,8 @@ import type { Lives } from "../names/lives.ts"
 import type { LentRecord } from "../names/nameWriter.ts"
 import { indexEntriesOf } from "../store/indexEntries.ts"
 import type { Committed, RowChange, RowStore } from "../store/rowStore.ts"
-import { orMissing, type StoreRequestFailure } from "../store/storeRequests.ts"
-import { warnOfLostWrites, wouldMismatchEntries } from "./lostWrites.ts"
+import type { StoreRequestFailure } from "../store/storeRequests.ts"
+import { type FoundRow, mustGoBack, reportRollback, takesPartInSends, warnOfRewrite } from "./lostWrites.ts"
 import type { RecordWriter } from "./recordWriter.ts"
 import type { RejectedInstances } from "./rejectedInstances.ts"
 import { type SplitImage, splitImage } from "./rowItems.ts"
@@ -83,6 +83,7 @@ type RowStep = Effect.Effect<RowOutcome, StoreRequestFailure>
 const storedExit = Exit.succeed(STORED)
 
 const LOST_WRITES = "the store has lost earlier writes, and the process restarts from its stored state"
+const OTHER_SERVER = "the store's server has changed during a send, and the process restarts from its stored state"
 
 const withRecordWriteReported = (lent: LentRecord, written: Effect.Effect<RowOutcome>): Effect.Effect<RowOutcome> =>
   Effect.onExit(written, (exit) => Effect.sync(() => lent.giveBack(isSuccessExit(exit) && exit.value === STORED)))
@@ -125,13 +126,17 @@ export class RowWriter {
     const claim = core.names.claimOf(process)
     const base = claim === undefined || taken.isVoid() ? undefined : this.#expectedStoredRow(process, claim)
     if (claim === undefined || base === undefined) return this.#onRejection(attempt)
+    const server = rows.servers.serverOf(process)
+    if (server === undefined && rows.servers.binds) {
+      return Effect.andThen(rows.servers.current, () => this.#attempt(attempt))
+    }
     const { pendingChanges } = cursor
     const { collections, items, owned, parts, state, unused } = splitImage(rows, process, base, taken)
     const details = core.parts.authority === undefined ? this.#detailsOf(process, claim, base) : undefined
     const indexed = indexEntriesOf(process, process.type, state)
     const { registrations } = claim
     const head = { ...base.head, id: cursor.nextId(rows), registrations, details, collections, indexed }
-    const change = { snapshot: { ...snapshot, state }, head, items, parts, unused, record: lent?.record }
+    const change = { snapshot: { ...snapshot, state }, head, items, parts, unused, record: lent?.record, server }
     const sent: SentRow = { attempt, base, change, owned, pendingChanges }
     return Fiberless.andThen(rows.commit(process, base, change), this, this.#onCommitResponse, sent)
   }
@@ -245,7 +250,10 @@ export class RowWriter {
     const { core, records, rejected, rows } = this.#parts
     const cursor = process.snapshots!.row!
     const { base: previous } = cursor
-    const row = yield* orMissing(rows.read(process, previous?.over))
+    // The server is asked first, so that the row is never older than that server.
+    const server = rows.servers.binds ? yield* rows.servers.current : undefined
+    const found = yield* this.#findRow(process)
+    const { row } = found
     const currentClaim = (): Claim | undefined =>
       cursor.base === previous && taken?.isVoid() !== true ? core.names.claimOf(process) : undefined
     const claim = currentClaim()
@@ -265,17 +273,34 @@ export class RowWriter {
     const isUnchanged = previous?.over.id === (row?.head.id ?? "")
     const recordOutcome = verdict === "ask the record" || isUnchanged ? yield* records.confirm(process) : STORED
     if (recordOutcome !== STORED) return recordOutcome
-    const mismatchesEntries = verdict !== "overwrite" && taken !== undefined &&
-      (yield* wouldMismatchEntries(rows, process, row))
-    if (verdict === "rewrite" || mismatchesEntries) warnOfLostWrites(core, process)
-    if (mismatchesEntries) return yield* Effect.as(rejected.restart(process, LOST_WRITES), SUPERSEDED)
+    // A deletion erases the entries of collections anyway, but the lost commits may have sent the process's money away.
+    const mayGoBack = verdict !== "overwrite" && (taken !== undefined || rows.servers.hasSends)
+    if (mayGoBack && (yield* mustGoBack(rows, process, found))) {
+      reportRollback(core, process, row)
+      return yield* Effect.as(rejected.restart(process, LOST_WRITES), SUPERSEDED)
+    }
+    if (verdict === "rewrite") warnOfRewrite(core, process)
     const latestClaim = currentClaim()
     if (latestClaim === undefined) return FAILED
+    if (server !== undefined && server !== rows.servers.serverOf(process)) {
+      if (takesPartInSends(process)) return yield* Effect.as(rejected.restart(process, OTHER_SERVER), SUPERSEDED)
+      cursor.server = server
+      if (isUnchanged && previous!.over.fence !== "due") return undefined
+    }
     if (row !== undefined && !isUnchanged && isAmendment(row.head)) this.#adoptDetails(process, latestClaim, row)
     const base = rows.baseOf(process, row, previous?.over)
     cursor.advance(isUnchanged ? { ...previous, over: base.over } : base)
     return undefined
   })
+
+  /** Reads the row of a running process. A damaged row counts as missing, since the instance has the state in memory. */
+  #findRow(process: LocalProcess): Effect.Effect<FoundRow, StoreRequestFailure> {
+    return Effect.matchEffect(this.#parts.rows.read(process, process.snapshots!.row!.base?.over), {
+      onSuccess: (row) => Exit.succeed({ row, isDamaged: false }),
+      onFailure: (failure) =>
+        failure.isDamaged === true ? Exit.succeed({ row: undefined, isDamaged: true }) : Exit.fail(failure)
+    })
+  }
 
   /** Adopts the metadata, groups and aliases with which another instance has amended the row. */
   #adoptDetails({ name, snapshots, sworm }: LocalProcess, claim: Claim, row: ProcessRow): void {

@@ -2,7 +2,7 @@
  * Encodes a process's ledger, and the deliveries and receipts of sends, as positional arrays. Later versions may append
  * fields.
  */
-import type { KnownSender, Receipt, SendBatch, SendLedger, SendRejection, StoredSend } from "./rules.ts"
+import type { BoundServer, KnownSender, Receipt, SendBatch, SendLedger, SendRejection, StoredSend } from "./rules.ts"
 import { asArray, asBytes, asCount, asFlag, asIndexOf, asText, fail, optional } from "../../protocol/wire/decoders.ts"
 import { RESTARTS } from "../../protocol/wire/entries.ts"
 import * as Wire from "../../protocol/wire/formats.ts"
@@ -97,7 +97,9 @@ export const ledgerFormat: Wire.WireFormat<SendLedger> = Wire.fields({
 
 const proofFormat = Wire.fields({ continuity: Wire.count, ticket: Wire.maybe(Wire.count) })
 
-const encodeDelivery = ({ from, isLastTry, series, name, proof, sends, to, type }: SendBatch): SendFields => [
+export const boundServerFormat: Wire.WireFormat<BoundServer> = Wire.fields({ store: Wire.text, server: Wire.count })
+
+const encodeDelivery = ({ boundTo, from, isLastTry, series, name, proof, sends, to, type }: SendBatch): SendFields => [
   from.sworm,
   from.name,
   series,
@@ -106,11 +108,12 @@ const encodeDelivery = ({ from, isLastTry, series, name, proof, sends, to, type 
   type,
   sends.map(({ number, payload, span, tag }) => [number, tag, payload, span]),
   proof === undefined ? null : proofFormat.encode(proof),
-  isLastTry
+  isLastTry,
+  ...boundTo === undefined ? [] : [boundServerFormat.encode(boundTo)]
 ]
 
 const decodeDelivery = (u: unknown): SendBatch => {
-  const [sworm, sender, series, to, name, type, sends, proof, isLastTry] = asArray(u)
+  const [sworm, sender, series, to, name, type, sends, proof, isLastTry, boundTo] = asArray(u)
   if (asArray(sends).length === 0) fail("a send")
   return {
     from: { sworm: asText(sworm), name: asText(sender) },
@@ -123,7 +126,8 @@ const decodeDelivery = (u: unknown): SendBatch => {
       return { number: asCount(number), tag: asText(tag), payload: asOwnBytes(payload), span }
     }),
     proof: optional(proof, proofFormat.decode),
-    isLastTry: asFlag(isLastTry)
+    isLastTry: asFlag(isLastTry),
+    ...boundTo !== undefined && { boundTo: boundServerFormat.decode(boundTo) }
   }
 }
 

@@ -47,6 +47,13 @@ export interface SendAddress {
   readonly name: string
 }
 
+/** The server to which the process is bound that makes a delivery or a query (`store/serverWatch.ts`). */
+export interface BoundServer {
+  /** The id of the store. */
+  readonly store: string
+  readonly server: number
+}
+
 export interface SendId {
   readonly series: string
   readonly number: number
@@ -343,6 +350,7 @@ export const emptiedLedger = (ledger: SendLedger): SendLedger => withoutRecords(
 
 /** Sends of one series to one name, in order. */
 export interface SendBatch {
+  readonly boundTo?: BoundServer | undefined
   readonly from: SendAddress
   readonly series: string
   /** The name or alias that the sender has used. `name` is the own name of the process that is meant. */

@@ -178,6 +178,7 @@ export class SendLane {
     const continuity = outbox.own(first)?.continuity
     const delivery: Rules.SendBatch = {
       from: { sworm, name },
+      boundTo: this.#parts.router.boundServerOf(outbox.process),
       series: first.series,
       to: first.name,
       name: first.pinned ?? first.name,

@@ -6,9 +6,10 @@ import { Effect, Exit } from "effect"
 import type { LedgerMessage } from "../../messaging/calls/storedSendMessages.ts"
 import type { Registration } from "../../messaging/requests/messages/registration.ts"
 import type { Core } from "../../node/core.ts"
+import type { LocalProcess } from "../../process/localProcess.ts"
 import { hasEndedByForce } from "../../protocol/rules/durableNames.ts"
 import { nodeOf } from "../../protocol/rules/ids.ts"
-import { type SendAddress, sentMs, type StoredSend } from "./rules.ts"
+import { type BoundServer, type SendAddress, sentMs, type StoredSend } from "./rules.ts"
 import { keyOf } from "../../protocol/table/keyOf.ts"
 import { OrderedMap } from "../../protocol/table/orderedMap.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
@@ -17,6 +18,8 @@ import { KeyedSemaphore } from "../../util/concurrency/keyedSemaphore.ts"
 import { describe } from "../../util/describe.ts"
 import type { DurableNames } from "../names/durableNames.ts"
 import type { Waker } from "../names/waker.ts"
+import type { RowStore } from "../store/rowStore.ts"
+import { boundServerOf } from "./sameServer.ts"
 
 /** The timeout of a delivery. Only a late delivery waits longer, for the node's `callTimeout`. */
 const MIN_TIMEOUT_MS = 5000
@@ -41,6 +44,7 @@ export type LedgerCallOutcome<Reply> =
 
 export interface SendRouterParts {
   readonly core: Core
+  readonly rows: RowStore | undefined
   readonly durable: Pick<DurableNames, "read">
   readonly waker: Pick<Waker, "declare">
   readonly registerClient: { register(registration: Registration): Effect.Effect<ProcessRef, RegisterError> }
@@ -66,6 +70,10 @@ export class SendRouter {
     const continuity = this.#lineages.get(keyOf(receiver.sworm, receiver.name))
     if (continuity !== undefined) this.recordLineage(receiver, continuity)
     return continuity
+  }
+
+  boundServerOf(process: LocalProcess): BoundServer | undefined {
+    return boundServerOf(this.#parts.rows, process)
   }
 
   recordLineage({ name, sworm }: SendAddress, continuity: number): void {

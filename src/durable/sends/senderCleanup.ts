@@ -101,7 +101,12 @@ export class SenderCleanup {
   #querySender({ series, name, number, sworm, to }: KnownSender, queryState: SenderQueryState): Effect.Effect<void> {
     queryState.state = "asking"
     this.#pendingQueryCount++
-    const query = { series, number, to: { sworm: this.#process.sworm, name: to } }
+    const query = {
+      series,
+      number,
+      to: { sworm: this.#process.sworm, name: to },
+      boundTo: this.#router.boundServerOf(this.#process)
+    }
     return Effect.map(this.#router.call({ sworm, name }, IsDone, query, queryState.failures > 1), (outcome) => {
       this.#pendingQueryCount--
       // A sender that no longer exists can be forgotten, too: a process with pending sends is never deleted, and never

@@ -29,7 +29,7 @@ import {
 import type { Hosted } from "../../model/hosted/hostedSworm.ts"
 import { encodeSpan } from "../../process/load/tracing.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
-import type { Envelope } from "../../process/messages/envelope.ts"
+import { type Envelope, rejectedCall } from "../../process/messages/envelope.ts"
 import type { SendArguments, SendsOwner } from "../../process/owner.ts"
 import { CurrentWriter } from "../../process/state/processImage.ts"
 import { mayCommitLedger } from "../../process/state/processSnapshots.ts"
@@ -47,6 +47,7 @@ import { Outbox, settlesSends } from "./outbox.ts"
 import { encodeSend, invalidSend } from "./payloads.ts"
 import { receive, repeatedReceipt } from "./receiving.ts"
 import { whyCannotUseSends, whyFeaturesAreRefused, whySendsAreRefused } from "./requirements.ts"
+import { isOnOtherServer } from "./sameServer.ts"
 import { SenderCleanup } from "./senderCleanup.ts"
 import { SendLane } from "./sendLane.ts"
 import { SendRouter, type SendRouterParts } from "./sendRouter.ts"
@@ -295,6 +296,12 @@ export class StoredSends implements SendsOwner<LocalProcess> {
         envelope.answer(Exit.succeed(isDone))
       })
     )
+    return true
+  }
+
+  rejectsOtherServer(process: LocalProcess, envelope: Envelope): boolean {
+    if (!isOnOtherServer(this.#parts.rows, process, (envelope.payload as Partial<DoneQuery>).boundTo)) return false
+    envelope.answer(rejectedCall(process, "StoreUnavailable", "the store's server has changed"))
     return true
   }
 

@@ -30,6 +30,7 @@ import { encodeMarker } from "../projections/rules.ts"
 import { collectionItems, directoryKey } from "./housekeeping.ts"
 import { indexWrites } from "./indexEntries.ts"
 import { referencesOf } from "./ownedItems.ts"
+import { ServerWatch } from "./serverWatch.ts"
 import { blockKey, blockRefsInState, decodeBlock, type NamedProcess } from "./storedResponses.ts"
 import { type DescribedOperation, type StoreRequestFailure, StoreRequests } from "./storeRequests.ts"
 import * as Fiberless from "../../util/effect/fiberless.ts"
@@ -54,6 +55,8 @@ export interface RowChange {
   readonly unused: ReadonlyArray<string>
   /** The name's record, to be written together with the row. */
   readonly record?: WrittenName | undefined
+  /** The server to which the writing instance is bound. */
+  readonly server?: number | undefined
 }
 
 export interface Committed {
@@ -134,7 +137,8 @@ class RowWrite implements DescribedOperation<boolean, unknown> {
       over,
       data,
       items: this.#items,
-      record: this.#change.record
+      record: this.#change.record,
+      server: this.#change.server
     })
   }
 
@@ -174,6 +178,7 @@ const toCommitResult = (isWritten: boolean, write: RowWrite): RowCommitted => {
  */
 export class RowStore {
   readonly requests: StoreRequests
+  readonly servers: ServerWatch
   readonly cache: PageCache = new PageCache()
   /** The sweeper tasks that this node's commits have stored. This queue saves the sweeper from searching for them. */
   readonly sweepTasks: Queue.Queue<RangeEntry> = Effect.runSync(Queue.dropping(MAX_QUEUED_SWEEP_TASKS))
@@ -202,6 +207,7 @@ export class RowStore {
     const { node, random } = core.parts
     this.#core = core
     this.requests = new StoreRequests(core, store)
+    this.servers = new ServerWatch(core, this.requests, store)
     this.store = store
     this.#nonce = [hash32(node.section), random() * 2 ** 32].map((n) => (n >>> 0).toString(36).padStart(7, "0")).join(
       ""

@@ -5,14 +5,25 @@
 import { Exit, Schema } from "effect"
 import type { Message, PlainCodec } from "../../model/hosted/hostedSworm.ts"
 import type { Envelope } from "../../process/messages/envelope.ts"
-import type { Receipt, SendAddress, SendBatch, SendId } from "../../durable/sends/rules.ts"
-import { count, fields, flag, mapped, maybe, text, type ValueOf, type WireFormat } from "../../protocol/wire/formats.ts"
-import { deliveryFormat, receiptFormat, rejectionFormat } from "../../durable/sends/codec.ts"
+import type { BoundServer, Receipt, SendAddress, SendBatch, SendId } from "../../durable/sends/rules.ts"
+import {
+  count,
+  fields,
+  flag,
+  mapped,
+  maybe,
+  omissible,
+  text,
+  type ValueOf,
+  type WireFormat
+} from "../../protocol/wire/formats.ts"
+import { boundServerFormat, deliveryFormat, receiptFormat, rejectionFormat } from "../../durable/sends/codec.ts"
 import { catchAsFailure } from "../../util/effect/exits.ts"
 
 /** Asks a sending process whether it has finished all its sends to the process `to`, up to the send with this id. */
 export interface DoneQuery extends SendId {
   readonly to: SendAddress
+  readonly boundTo?: BoundServer | undefined
 }
 
 /**
@@ -63,9 +74,9 @@ const sendId = { series: text, number: count }
 const address = { sworm: text, name: text }
 
 const doneQueryFormat: WireFormat<DoneQuery> = mapped(
-  fields({ ...sendId, ...address }),
-  ({ name, number, series, sworm }) => ({ series, number, to: { sworm, name } }),
-  ({ number, series, to }) => ({ ...to, series, number })
+  fields({ ...sendId, ...address, boundTo: omissible(boundServerFormat) }),
+  ({ name, sworm, ...query }) => ({ ...query, to: { sworm, name } }),
+  ({ to, ...query }) => ({ ...to, ...query })
 )
 
 const returned = fields({ ...sendId, refusal: rejectionFormat, copy: text })

@@ -570,6 +570,10 @@ export class Directory {
 
   // ---- hosts
 
+  get hasHostWithSends(): boolean {
+    return this.#sworms.values().some(({ offers }) => offers.values().some(({ hasSends }) => hasSends === true))
+  }
+
   offer(sworm: string, section: SectionId): HostOffer | undefined {
     return this.#findSworm(sworm)?.offers.get(section)
   }

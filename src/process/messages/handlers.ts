@@ -371,7 +371,8 @@ export class ProcessHandlers {
     const { stored } = process.image
     // The state of `init` may be read without being stored, since the next instance would begin with the same state.
     if (stored === undefined) return !process.hasRun
-    return process.snapshots!.isStored && (!process.isFree || stored.image.state === Ref.getUnsafe(process.state))
+    return process.snapshots!.isStored && process.snapshots!.isOnCurrentServer &&
+      (!process.isFree || stored.image.state === Ref.getUnsafe(process.state))
   }
 
   /**

@@ -5,7 +5,7 @@
  * A full mailbox rejects messages, and their calls fail with `MailboxFull`. A mailbox that is too slow for a call's
  * deadline rejects that call in the same way (`loadShedding.ts`).
  */
-import { Exit } from "effect"
+import { Effect, Exit } from "effect"
 import type { Followers } from "../followers.ts"
 import { attemptOfSend, type Probation } from "../lifecycle/probation.ts"
 import { LoadShedding, shedIfStoreIsSlow, type StoringProcess } from "../load/loadShedding.ts"
@@ -19,7 +19,7 @@ import { beginTiming, endTiming, rejectAsStopped } from "./replies.ts"
 import type { WaitGraph } from "./waitGraph.ts"
 
 interface QueueingProcess extends StoringProcess, WaitingProcess {
-  readonly owner: Pick<OwnerOf<this>, "awaitLease" | "sends" | "timings">
+  readonly owner: Pick<OwnerOf<this>, "awaitLease" | "fork" | "sends" | "timings">
   readonly probation: Probation | undefined
   readonly handlers: ProcessHandlers
   readonly mailbox: Mailbox
@@ -135,7 +135,7 @@ export class Mailbox {
   /** Begins or rejects the first queued message. Returns `false` if the message has to wait. */
   #beginNext(): boolean {
     const process = this.#process
-    if (!this.#mayBeginNext || this.#queue.length === 0) return false
+    if (!this.#mayBeginNext || this.#queue.length === 0 || this.#queue[0]!.awaitsServerCheck === true) return false
     const mayHandle = process.mayHandle(this.#queue[0])
     if (!mayHandle && waitsForLease(process)) return false
     if (mayHandle && process.snapshots?.row?.status === "exposed") {
@@ -172,7 +172,7 @@ export class Mailbox {
     const process = this.#process
     if (process.status !== "running" || process.isFree || !process.mayHandle()) return
     for (const envelope of this.queued.filter(isRead)) {
-      if (process.cancel(envelope)) process.handlers.read(envelope)
+      if (envelope.awaitsServerCheck !== true && process.cancel(envelope)) process.handlers.read(envelope)
     }
   }
 }
@@ -194,7 +194,11 @@ let batchingProcess: QueueingProcess | undefined
 /** Handles, queues or rejects a message that has reached a process. */
 export const admit = (process: QueueingProcess, envelope: Envelope): void => {
   const { message } = envelope
-  if (message.isStoredSendsMessage === true && submitToProbation(process, envelope)) return
+  if (message.isStoredSendsMessage === true) {
+    if (process.owner.sends?.rejectsOtherServer(process, envelope) === true || submitToProbation(process, envelope)) {
+      return
+    }
+  }
   if (message.untimed! > 0) message.untimed!--
   else beginTiming(process, envelope)
   if (!process.mayHandle(envelope)) {
@@ -209,6 +213,7 @@ export const admit = (process: QueueingProcess, envelope: Envelope): void => {
   if (batchingProcess === process && process.isMovable) return process.mailbox.add(envelope)
   if (isRead(envelope)) {
     const isServing = status === "running" && !process.isStopDue
+    if (!isCycle(process, envelope) && waitsForServerCheck(process, envelope)) return enqueue(process, envelope)
     if (isServing && (handlers.mayRead || isCycle(process, envelope))) return handlers.read(envelope)
   }
   if (message.isStoredSendsMessage === true && (waiting > 0 || status !== "running" || !handlers.mayBegin(envelope))) {
@@ -240,6 +245,19 @@ const waitsForLease = (process: QueueingProcess): boolean =>
     if (!needsWake(process)) process.processQueued()
     else if (!waitsForLease(process) && process.mayHandle(process.queued[0])) process.lifecycle.wake()
   }) === true
+
+/** Whether a read has to wait for a check of the store's server. If so, the queued messages continue afterwards. */
+const waitsForServerCheck = (process: QueueingProcess, read: Envelope): boolean => {
+  const check = process.snapshots?.awaitServerCheck()
+  if (check === undefined) return false
+  read.awaitsServerCheck = true
+  process.owner.fork?.(Effect.map(Effect.andThen(Effect.yieldNow, check), () => {
+    read.awaitsServerCheck = false
+    if (process.handlers.mayRead) process.mailbox.readQueued()
+    process.processQueued()
+  }))
+  return true
+}
 
 /**
  * Queues several messages before any of them is handled, since one message may cancel the timer that has sent another.

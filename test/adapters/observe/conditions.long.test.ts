@@ -4,6 +4,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Scope } from "effect"
 import { Handoff, Placement } from "@sworm/sworm"
 import { type ConditionName, CONDITIONS } from "../../../adapters/observe/conditions.ts"
+import { ROLLBACK_TTL_MS } from "../../../src/node/eventReporter.ts"
 import { billing, MemoryTable } from "../projection/billing.ts"
 import { makeLists } from "../../engine/appendOnlyLists.ts"
 import { atOnce, inside, namesOf } from "../../engine/load/plant.ts"
@@ -56,6 +57,17 @@ const cases: ReadonlyArray<Case> = [
       cluster.world.stores.change({ away: "refusing" }, { store: "snapshots" })
       await cluster.get(Effect.flip(add("one")))
     }
+  },
+  {
+    condition: "WritesLost",
+    by: "a failover to a standby that lags",
+    cause: async (cluster) => {
+      await cluster.get(add("one"))
+      await cluster.pass(5000)
+      await cluster.get(add("one"))
+      cluster.failOver!(1000)
+    },
+    remedy: (cluster) => cluster.pass(ROLLBACK_TTL_MS)
   },
   {
     condition: "LeaseLost",
@@ -254,7 +266,7 @@ describe("a condition", { timeout: TIMEOUT_MS }, () => {
     "is reported everywhere, and then cleared: $condition, caused by $by",
     async ({ backend, cause, condition, remedy }) => {
       program.rejectsStates = false
-      const cluster = await WatchedCluster.open(backend)
+      const cluster = await WatchedCluster.open(backend, undefined, condition === "WritesLost")
       await cause(cluster)
       await cluster.untilLogged((logged) => logged.includes(condition))
       await inAllPlaces(cluster, (found, place) => assert.include(found, condition, place))

@@ -67,6 +67,9 @@ export class WatchedCluster {
   onStores: (stores: Simulation.NodeStores) => void = () => {}
   onRefund: Effect.Effect<void, string> = Effect.void
 
+  /** Fails over to a standby that lags. Only a cluster that was opened with a standby has one. */
+  failOver: ((lagMs: number) => void) | undefined
+
   private constructor(backend: Backend) {
     this.world = new Simulation.World<Services, unknown>({
       seed: 1,
@@ -90,8 +93,13 @@ export class WatchedCluster {
     })
   }
 
-  static async open(backend: Backend = "strict", onStores?: WatchedCluster["onStores"]): Promise<WatchedCluster> {
+  static async open(
+    backend: Backend = "strict",
+    onStores?: WatchedCluster["onStores"],
+    hasStandby = false
+  ): Promise<WatchedCluster> {
     const cluster = new WatchedCluster(backend)
+    if (hasStandby) cluster.failOver = cluster.world.stores.addStandby()
     if (onStores !== undefined) cluster.onStores = onStores
     for (const id of "ab") cluster.start(id)
     await cluster.pass(5000)

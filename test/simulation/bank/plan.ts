@@ -122,6 +122,13 @@ export interface Plan {
   readonly nodes: ReadonlyArray<string>
   readonly setup: Setup
   readonly script: ReadonlyArray<Step>
+  readonly failovers?: ReadonlyArray<Failover> | undefined
+}
+
+/** The database fails over to a standby that lacks the commits of the last `lagMs`. */
+export interface Failover {
+  readonly atMs: number
+  readonly lagMs: number
 }
 
 export interface Shape {
@@ -211,6 +218,21 @@ export const planOf = (seed: number, { nodes: count = 5, steps = 60, without = [
     ...has("streams") ? streamsOf(diceOf(seed, 7), nodes, requests, has) : []
   ])
   return { seed, nodes, setup, script }
+}
+
+/**
+ * Returns the plan of a seed with failovers to a lagging standby, each shortly after a transfer. The books of tills and safes
+ * are read from the store's writes, which such a failover makes untrue.
+ */
+export const planWithFailovers = (seed: number, shape: Shape = {}): Plan => {
+  const plan = planOf(seed, { ...shape, without: [...shape.without ?? [], "tills", "safes"] })
+  const dice = diceOf(seed, 8)
+  const transfers = plan.script.filter((step) => "operation" in step && step.operation._tag === "Transfer")
+  const failovers = transfers.length === 0 ? [] : Array.from({ length: 1 + dice.below(2) }, () => ({
+    atMs: dice.pick(transfers).atMs + dice.below(dice.pick([20, 300, 5000])),
+    lagMs: dice.pick([0, 5, 200, 200, 2000, 8000])
+  }))
+  return { ...plan, failovers }
 }
 
 // ---- clients

@@ -16,6 +16,8 @@
  *   npm run sim -- --bank --seeds 150 --nodes 3 --brief
  *   # shortens the script for one kind of violation
  *   npm run sim -- --bank --from 47 --seeds 1 --kind lost
+ *   # lets the database lose its last commits, and checks that no transfer is torn
+ *   npm run sim -- --bank --failovers --seeds 150 --brief
  *   # switches features off, and keeps the rest of each script
  *   npm run sim -- --bank --seeds 150 --without timers,deaths
  *
@@ -33,11 +35,11 @@ import { AUDIT_MS, Clients } from "./client.ts"
 import { entriesIn, subjectOf, subjects } from "./entries.ts"
 import { Ledger } from "./ledger.ts"
 import { type Bank, nodesOf, type World } from "./nodes.ts"
-import { isStubborn, type Plan, type Setup } from "./plan.ts"
+import { type Failover, isStubborn, type Plan, type Setup } from "./plan.ts"
 import { safeCheckers } from "./safes/checkers.ts"
 import { Safes } from "./safes/safes.ts"
 import { SETTLE_MS, StoredSends } from "./storedSends.ts"
-import { transferCheckers } from "./transferCheckers.ts"
+import { failoverCheckers, transferCheckers } from "./transferCheckers.ts"
 import { writesOf } from "./writes.ts"
 
 const SILENCE_MS = 4000
@@ -65,18 +67,20 @@ export const simulate = async (plan: Plan, verbose = false): Promise<Result> => 
   await history.audits()
   const { ledger, safes, world } = history
   const tally = new Tally()
-  const violations = [
-    // clients on a node that fails to start record nothing, so the checkers would have nothing to judge
-    ...world.running.flatMap(({ machine }) => machine.warnings.filter((text) => text.startsWith("did not start:"))),
-    ...ledger.mismatches.slice(0, 1),
-    ...checkers.flatMap(({ check, name }) =>
-      [...ledger.accounts.values()].flatMap((account) => check(account, ledger, tally.judgeOf(name)))
-    ),
-    ...plan.setup.sends ? transferCheckers.flatMap(({ check, name }) => check(ledger, tally.judgeOf(name))) : [],
-    ...safeCheckers.flatMap(({ check, name }) =>
-      [...safes?.records.safes.values() ?? []].flatMap((safe) => check(safe, tally.judgeOf(name)))
-    )
-  ]
+  const violations = plan.failovers !== undefined
+    ? failoverCheckers.flatMap(({ check, name }) => check(ledger, tally.judgeOf(name)))
+    : [
+      // clients on a node that fails to start record nothing, so the checkers would have nothing to judge
+      ...world.running.flatMap(({ machine }) => machine.warnings.filter((text) => text.startsWith("did not start:"))),
+      ...ledger.mismatches.slice(0, 1),
+      ...checkers.flatMap(({ check, name }) =>
+        [...ledger.accounts.values()].flatMap((account) => check(account, ledger, tally.judgeOf(name)))
+      ),
+      ...plan.setup.sends ? transferCheckers.flatMap(({ check, name }) => check(ledger, tally.judgeOf(name))) : [],
+      ...safeCheckers.flatMap(({ check, name }) =>
+        [...safes?.records.safes.values() ?? []].flatMap((safe) => check(safe, tally.judgeOf(name)))
+      )
+    ]
   return { violations, hash: world.trace.hash, trace: world.trace.lines, settledMs, counts: tally.counts }
 }
 
@@ -110,6 +114,7 @@ class History {
     this.world.trace.isVerbose = verbose
     this.world.trace.remark(0, JSON.stringify(setup))
     this.world.stores.observe((arrival) => this.#onArrival(arrival))
+    if (plan.failovers !== undefined) this.#scheduleFailovers(plan.failovers)
     this.#sends = new StoredSends(this.ledger)
     if (setup.sends) this.world.stores.observe((arrival) => this.#sends.onArrival(arrival))
     this.#clients = new Clients(this.world, this.ledger, setup)
@@ -237,6 +242,21 @@ class History {
   }
 
   // ---- faults
+
+  #scheduleFailovers(failovers: ReadonlyArray<Failover>): void {
+    const { stores, timeline, trace } = this.world
+    const failOver = stores.addStandby()
+    let arrivals: Array<readonly [atMs: number, Simulation.StoreArrival]> = []
+    stores.observe((arrival) => arrivals.push([this.#nowMs, arrival]))
+    for (const { atMs, lagMs } of failovers) {
+      timeline.at(atMs, () => {
+        trace.note(atMs, `failover with a lag of ${lagMs} ms`)
+        failOver(lagMs)
+        arrivals = arrivals.filter(([arrivedMs]) => arrivedMs <= this.#nowMs - lagMs)
+        this.#sends.replay(arrivals.map(([, arrival]) => arrival))
+      })
+    }
+  }
 
   #inflictOnAll(_tag: "Crash" | "Start", nodes: ReadonlyArray<string>): void {
     for (const node of nodes) this.#inflict({ _tag, node })

@@ -70,6 +70,12 @@ export class StoredSends {
     }
   }
 
+  /** Forgets all writes, and follows those that a new server has instead. */
+  replay(arrivals: ReadonlyArray<Simulation.StoreArrival>): void {
+    for (const table of [this.#ledgers, this.#marked, this.#ledger.storedBooks]) table.clear()
+    for (const arrival of arrivals) this.onArrival(arrival)
+  }
+
   get #names(): ReadonlyArray<string> {
     return [...this.#ledger.accounts.keys(), ...TILLS]
   }

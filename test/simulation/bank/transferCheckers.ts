@@ -192,4 +192,20 @@ const settled: TransferChecker = {
     judge({ unit: "banks", id: 0, violations: remains.map(({ name, what }) => `unsettled: ${name} still has ${what}`) })
 }
 
+/** The books have both halves of a transfer or neither, whichever commits the database has lost. */
+const whole: TransferChecker = {
+  name: "whole",
+  check: (ledger, judge) =>
+    outcomesOf(ledger).flatMap(({ credits, excuse, isDebited, number, refunds, what }) => {
+      const payouts = [...credits, ...refunds]
+      const violations = payouts.length === Number(isDebited)
+        ? []
+        : [`torn: ${what} is ${isDebited ? "" : "not "}debited, and has ${payouts.join("") || "no outcome"}`]
+      return judge({ unit: "sends", id: number, violations, excuse })
+    })
+}
+
+/** The checkers that still hold if the database loses acknowledged commits. */
+export const failoverCheckers: ReadonlyArray<TransferChecker> = [whole, sum, settled]
+
 export const transferCheckers: ReadonlyArray<TransferChecker> = [transfers, reasons, outbox, order, sum, settled]

@@ -9,7 +9,7 @@ const cleanupOf = (count: number, outcome: object = { _tag: "Unknown" }) =>
     const parts = { ledger: { senders: times(count, (number) => ({ number })) } }
     return new SenderCleanup(
       stub({ nowMs, image: { parts, stored: { image: parts } } }),
-      stub({ call: () => Effect.succeed(outcome) })
+      stub({ call: () => Effect.succeed(outcome), boundServerOf: () => undefined })
     )
   })
 
