@@ -8,7 +8,6 @@ import type { Core } from "../../node/core.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { ProcessRow } from "../../protocol/rules/rows.ts"
 import { isExpiring, NO_GENERATIONS } from "../collections/rules.ts"
-import { isInUse } from "../sends/rules.ts"
 import { directoryKey } from "../store/housekeeping.ts"
 import type { RowStore } from "../store/rowStore.ts"
 import type { NamedProcess } from "../store/storedResponses.ts"
@@ -59,12 +58,3 @@ export const mustGoBack = (
     ? Effect.map(rows.item(directoryKey(process)), (directory) => directory === undefined)
     : Exit.succeed(hasEntries)
 }
-
-/**
- * Whether an instance may have learnt something from another process that its own row doesn't have yet: a delivery, a
- * receipt, or that a sender is done. If the store's server has changed, the other process may have lost that.
- */
-export const takesPartInSends = ({ currentEnvelope, image, queued, snapshots }: LocalProcess): boolean =>
-  isInUse(image.parts.ledger) || isInUse(image.stored?.image.ledger) ||
-  (image.parts.ledger !== undefined && !snapshots!.isStored) ||
-  [currentEnvelope, ...queued].some((envelope) => envelope?.message.isStoredSendsMessage === true)

@@ -33,7 +33,7 @@ import type { LentRecord } from "../names/nameWriter.ts"
 import { indexEntriesOf } from "../store/indexEntries.ts"
 import type { Committed, RowChange, RowStore } from "../store/rowStore.ts"
 import type { StoreRequestFailure } from "../store/storeRequests.ts"
-import { type FoundRow, mustGoBack, reportRollback, takesPartInSends, warnOfRewrite } from "./lostWrites.ts"
+import { type FoundRow, mustGoBack, reportRollback, warnOfRewrite } from "./lostWrites.ts"
 import type { RecordWriter } from "./recordWriter.ts"
 import type { RejectedInstances } from "./rejectedInstances.ts"
 import { type SplitImage, splitImage } from "./rowItems.ts"
@@ -283,7 +283,9 @@ export class RowWriter {
     const latestClaim = currentClaim()
     if (latestClaim === undefined) return FAILED
     if (server !== undefined && server !== rows.servers.serverOf(process)) {
-      if (takesPartInSends(process)) return yield* Effect.as(rejected.restart(process, OTHER_SERVER), SUPERSEDED)
+      if (process.owner.sends?.mayKnowMoreThanRow(process) === true) {
+        return yield* Effect.as(rejected.restart(process, OTHER_SERVER), SUPERSEDED)
+      }
       cursor.server = server
       if (isUnchanged && previous!.over.fence !== "due") return undefined
     }

@@ -174,7 +174,15 @@ export class Lives {
         return writeDeletion(this.#core, this.#rows!, process, base, claim)
       }
       if ((known?.epoch ?? 0) > claim.epoch) return Exit.succeed("outdated")
-      return writeDeletion(this.#core, this.#rows!, process, base, claim, recordAfterDeletion(draft, claim))
+      return writeDeletion(
+        this.#core,
+        this.#rows!,
+        process,
+        base,
+        claim,
+        recordAfterDeletion(draft, claim),
+        this.#rows!.servers.serverOf(process)
+      )
     })
   }
 

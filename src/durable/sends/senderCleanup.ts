@@ -119,6 +119,11 @@ export class SenderCleanup {
     })
   }
 
+  /** Whether a query is pending, or has had a response that isn't stored yet. */
+  get hasAskedSenders(): boolean {
+    return this.#pendingQueryCount > 0 || this.hasDoneSenders
+  }
+
   get hasDoneSenders(): boolean {
     return this.#process.image.parts.ledger?.senders.some(this.#isDone) === true
   }

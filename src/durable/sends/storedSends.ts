@@ -305,6 +305,13 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     return true
   }
 
+  mayKnowMoreThanRow(process: LocalProcess): boolean {
+    const { currentEnvelope, image: { parts: { ledger }, stored }, queued } = process
+    return ledger !== stored?.image.ledger || (ledger?.pending.length ?? 0) > 0 ||
+      this.#sendStates.get(process)?.senders.hasAskedSenders === true ||
+      [currentEnvelope, ...queued].some((envelope) => envelope?.message.isStoredSendsMessage === true)
+  }
+
   #needsNoTurn(process: LocalProcess, { message }: Envelope): boolean {
     return message === IsDone && mayCommitLedger(process) &&
       whyCannotUseSends(process) === undefined &&

@@ -34,11 +34,11 @@ export const commitEmptyRow = Effect.fnUntraced(function* (
   process: NamedProcess,
   base: RowBase,
   row: Rows.ProcessRow,
-  { items, record }: Pick<RowChange, "items" | "record">
+  { items, record, server }: Pick<RowChange, "items" | "record" | "server">
 ): Effect.fn.Return<RowBase | undefined, StoreRequestFailure> {
   const { collections, keys: unused } = yield* itemsOf((key) => orMissing(rows.item(key)), process, base)
   const baseWithAllCollections = { ...base, head: { ...base.head, collections } }
-  const change = { snapshot: row, head: row.head, items, parts: [], unused, record }
+  const change = { snapshot: row, head: row.head, items, parts: [], unused, record, server }
   const committed = yield* rows.commit(process, baseWithAllCollections, change)
   return committed && rows.baseOf(process, { ...row, head: committed.head })
 })
@@ -53,13 +53,14 @@ export const writeDeletion = (
   process: NamedProcess,
   base: RowBase,
   end: Rows.RowDeletion,
-  record?: WrittenName
+  record?: WrittenName,
+  server?: number
 ): Effect.Effect<RowBase | undefined, StoreRequestFailure> =>
   Effect.suspend(() => {
     const id = Rows.commitId(rows.newId(), 0)
     const row = Rows.endedRow(base.head, end, { holder: node.section, id, wallMs: wallMs() })
     const items = [sweepRow(process, id, wallMs())]
-    const committed = commitEmptyRow(rows, process, base, row, { items, record })
+    const committed = commitEmptyRow(rows, process, base, row, { items, record, server })
     return record === undefined ? committed : Effect.retry(committed, DELETION_RETRY_POLICY)
   })
 

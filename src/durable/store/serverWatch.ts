@@ -10,9 +10,9 @@
  * - An instance that is bound to an earlier server shows no state and delivers no send.
  * - Instances that are bound to different servers exchange no deliveries, receipts or queries.
  * - A deletion that the new server lacks is taken back (`names/lostDeletions.ts`).
- * - A read waits until this node has recently asked the store for its server.
+ * - A read waits until this node has recently learnt the server, also during an outage, which may be a failover.
  */
-import { Deferred, Effect, Exit } from "effect"
+import { Deferred, Effect, Exit, Schedule } from "effect"
 import type { Core } from "../../node/core.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { Signal } from "../../util/concurrency/signal.ts"
@@ -24,8 +24,7 @@ import type { StoreRequestFailure, StoreRequests } from "./storeRequests.ts"
 const FRESH_MS = 100
 /** The interval of the checks for processes that nobody reads. */
 const POLL_MS = 1000
-/** After a check that has failed this slowly, reads don't wait until the store responds again. */
-const SILENCE_MS = 500
+const RETRY_SCHEDULE = Schedule.spaced(100)
 
 export class ServerWatch {
   /** Emitted when another server has taken over. */
@@ -37,8 +36,10 @@ export class ServerWatch {
   #hasSends = false
   #server: number | undefined
   #runningCheck: Deferred.Deferred<number, StoreRequestFailure> | undefined
-  #lastCheckMs = -Infinity
-  #isSilent = false
+  /** The check for which reads wait, with its retries. */
+  #awaitedCheck: Deferred.Deferred<void> | undefined
+  /** When the last successful check has begun. */
+  #checkedMs = -Infinity
   readonly #poll = polling(
     POLL_MS,
     () => this.#hasInstances || this.#core.names.tombs.size > 0,
@@ -88,11 +89,18 @@ export class ServerWatch {
     return !this.binds || this.serverOf(process) === this.#server
   }
 
-  /** Returns an effect that waits for a check of the server, or `undefined` if a read needs none. */
+  /** Returns an effect that waits for a successful check of the server, or `undefined` if a read needs none. */
   awaitCheck(): Effect.Effect<void> | undefined {
-    if (!this.binds || this.#isSilent) return undefined
-    const isFresh = this.#runningCheck === undefined && this.#core.parts.nowMs() - this.#lastCheckMs < FRESH_MS
-    return isFresh ? undefined : Effect.ignore(this.#sharedCheck())
+    if (!this.binds || this.#core.parts.nowMs() - this.#checkedMs < FRESH_MS) return undefined
+    if (this.#awaitedCheck === undefined) {
+      const awaited = this.#awaitedCheck = Deferred.makeUnsafe()
+      const check = Effect.retry(Effect.suspend(() => this.#sharedCheck()), RETRY_SCHEDULE)
+      this.#core.parts.fork(Effect.map(Effect.orDie(check), () => {
+        this.#awaitedCheck = undefined
+        Deferred.doneUnsafe(awaited, Effect.void)
+      }))
+    }
+    return this.#awaitedCheck && Deferred.await(this.#awaitedCheck)
   }
 
   /** Returns the store's server, from a request that begins after this call. */
@@ -106,11 +114,13 @@ export class ServerWatch {
     if (this.#runningCheck !== undefined) return Deferred.await(this.#runningCheck)
     const { fork, nowMs } = this.#core.parts
     const check = this.#runningCheck = Deferred.makeUnsafe()
-    const beganMs = this.#lastCheckMs = nowMs()
+    const beganMs = nowMs()
     const finish = (exit: Exit.Exit<number, StoreRequestFailure>): void => {
       this.#runningCheck = undefined
-      this.#isSilent = Exit.isFailure(exit) && nowMs() - beganMs >= SILENCE_MS
-      if (Exit.isSuccess(exit)) this.#observe(exit.value)
+      if (Exit.isSuccess(exit)) {
+        this.#checkedMs = beganMs
+        this.#observe(exit.value)
+      }
       Deferred.doneUnsafe(check, exit)
     }
     const request = this.#requests.run("name its server", (store) => store.server!())

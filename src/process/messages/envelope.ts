@@ -73,8 +73,6 @@ export interface Envelope {
    * Whether this read-only message has already waited for a turn that stores the state, so that it needn't wait again.
    */
   hasWaitedForStore?: boolean | undefined
-  /** Whether this read-only message waits in the mailbox until its node has checked the store's server. */
-  awaitsServerCheck?: boolean | undefined
   /**
    * Whether this send may be handled although the receiver's work is being monitored after a failover (see
    * `Probation`).

@@ -19,7 +19,7 @@ import { beginTiming, endTiming, rejectAsStopped } from "./replies.ts"
 import type { WaitGraph } from "./waitGraph.ts"
 
 interface QueueingProcess extends StoringProcess, WaitingProcess {
-  readonly owner: Pick<OwnerOf<this>, "awaitLease" | "fork" | "sends" | "timings">
+  readonly owner: Pick<OwnerOf<this>, "awaitLease" | "census" | "fork" | "sends" | "timings">
   readonly probation: Probation | undefined
   readonly handlers: ProcessHandlers
   readonly mailbox: Mailbox
@@ -32,6 +32,8 @@ interface QueueingProcess extends StoringProcess, WaitingProcess {
 export class Mailbox {
   readonly #process: QueueingProcess
   #queue: Array<Envelope> = []
+  /** The reads that wait for a check of the store's server. They need no room, and no other message waits for them. */
+  #heldReads: Set<Envelope> | undefined
   #shedding: LoadShedding | undefined
   /**
    * Whether the next queued message is waiting for the node's pacer, which spreads work over time so that the event
@@ -61,6 +63,7 @@ export class Mailbox {
       return process.owner.timings.refused(process.sworm, envelope.message, envelope.timing)
     }
     envelope.isDirect &&= false
+    if (queue.length === 0) process.owner.census?.note(process)
     queue.push(envelope)
     this.#shedding.added(envelope)
     envelope.from?.waits.waitFor(process)
@@ -86,15 +89,24 @@ export class Mailbox {
     const index = isFirst
       ? 0
       : this.#queue.findIndex(({ message }) => message !== ExplicitCommit && messagesToSkip-- === 0)
+    this.#process.owner.census?.note(this.#process)
     this.#queue.splice(index < 0 ? this.#queue.length : index, 0, envelope)
     this.processQueued()
+  }
+
+  /** Lets a read continue after `check`, unless it is removed meanwhile. */
+  holdRead(read: Envelope, check: Effect.Effect<void>): void {
+    ;(this.#heldReads ??= new Set()).add(read)
+    this.#process.owner.fork?.(Effect.map(Effect.andThen(Effect.yieldNow, check), () => {
+      if (this.#heldReads?.delete(read) === true) route(this.#process, read, true)
+    }))
   }
 
   /** Removes a message from the queue without answering it. Returns `false` if the message is not queued. */
   remove(envelope: Envelope): boolean {
     const index = this.#queue.indexOf(envelope)
-    if (index < 0) return false
-    this.#queue.splice(index, 1)
+    if (index >= 0) this.#queue.splice(index, 1)
+    else if (this.#heldReads?.delete(envelope) !== true) return false
     if (envelope.timing !== undefined) endTiming(this.#process, envelope, envelope.timing)
     if (envelope.from?.waits.waitingFor === this.#process) envelope.from.waits.waitFor(undefined)
     return true
@@ -104,7 +116,9 @@ export class Mailbox {
     const envelopes = this.#queue
     this.#queue = []
     for (const { from } of envelopes) from?.waits.waitFor(undefined)
-    return envelopes
+    const heldReads = this.#heldReads
+    this.#heldReads = undefined
+    return heldReads === undefined ? envelopes : [...envelopes, ...heldReads]
   }
 
   /** Begins queued messages until a handler has to be awaited. A pending `stop` takes precedence over the messages. */
@@ -135,7 +149,7 @@ export class Mailbox {
   /** Begins or rejects the first queued message. Returns `false` if the message has to wait. */
   #beginNext(): boolean {
     const process = this.#process
-    if (!this.#mayBeginNext || this.#queue.length === 0 || this.#queue[0]!.awaitsServerCheck === true) return false
+    if (!this.#mayBeginNext || this.#queue.length === 0) return false
     const mayHandle = process.mayHandle(this.#queue[0])
     if (!mayHandle && waitsForLease(process)) return false
     if (mayHandle && process.snapshots?.row?.status === "exposed") {
@@ -159,6 +173,7 @@ export class Mailbox {
    */
   #storeStateForRead(read: Envelope): void {
     read.hasWaitedForStore = true
+    this.#process.owner.census?.note(this.#process)
     this.#queue.unshift(read)
     const answer: Envelope["answer"] = (exit) =>
       void (exit._tag === "Failure" && this.#process.cancel(read) && read.answer(exit))
@@ -172,7 +187,7 @@ export class Mailbox {
     const process = this.#process
     if (process.status !== "running" || process.isFree || !process.mayHandle()) return
     for (const envelope of this.queued.filter(isRead)) {
-      if (envelope.awaitsServerCheck !== true && process.cancel(envelope)) process.handlers.read(envelope)
+      if (process.cancel(envelope)) process.handlers.read(envelope)
     }
   }
 }
@@ -201,6 +216,11 @@ export const admit = (process: QueueingProcess, envelope: Envelope): void => {
   }
   if (message.untimed! > 0) message.untimed!--
   else beginTiming(process, envelope)
+  route(process, envelope, false)
+}
+
+const route = (process: QueueingProcess, envelope: Envelope, isServerChecked: boolean): void => {
+  const { message } = envelope
   if (!process.mayHandle(envelope)) {
     // A view and a reentrant call bypass the mailbox, so they can't wait there.
     const mayWait = message.view === undefined && !isCycle(process, envelope) &&
@@ -213,7 +233,8 @@ export const admit = (process: QueueingProcess, envelope: Envelope): void => {
   if (batchingProcess === process && process.isMovable) return process.mailbox.add(envelope)
   if (isRead(envelope)) {
     const isServing = status === "running" && !process.isStopDue
-    if (!isCycle(process, envelope) && waitsForServerCheck(process, envelope)) return enqueue(process, envelope)
+    const check = isServerChecked || status === "closed" ? undefined : process.snapshots?.awaitServerCheck()
+    if (check !== undefined) return process.mailbox.holdRead(envelope, check)
     if (isServing && (handlers.mayRead || isCycle(process, envelope))) return handlers.read(envelope)
   }
   if (message.isStoredSendsMessage === true && (waiting > 0 || status !== "running" || !handlers.mayBegin(envelope))) {
@@ -245,19 +266,6 @@ const waitsForLease = (process: QueueingProcess): boolean =>
     if (!needsWake(process)) process.processQueued()
     else if (!waitsForLease(process) && process.mayHandle(process.queued[0])) process.lifecycle.wake()
   }) === true
-
-/** Whether a read has to wait for a check of the store's server. If so, the queued messages continue afterwards. */
-const waitsForServerCheck = (process: QueueingProcess, read: Envelope): boolean => {
-  const check = process.snapshots?.awaitServerCheck()
-  if (check === undefined) return false
-  read.awaitsServerCheck = true
-  process.owner.fork?.(Effect.map(Effect.andThen(Effect.yieldNow, check), () => {
-    read.awaitsServerCheck = false
-    if (process.handlers.mayRead) process.mailbox.readQueued()
-    process.processQueued()
-  }))
-  return true
-}
 
 /**
  * Queues several messages before any of them is handled, since one message may cancel the timer that has sent another.

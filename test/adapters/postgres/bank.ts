@@ -27,7 +27,7 @@ const accounts = Bank.toLayer(Sends.from(Account, [Account]), {
     Credit: ({ cents }, { state }) => Ref.update(state, (balance) => balance + cents),
     Balance: (_, { state }) => Ref.get(state)
   },
-  returned: ({ payload }, { state }) => Ref.update(state, (balance) => balance + payload.cents)
+  returned: ({ payload }, { state }) => Ref.update(state, (balance) => balance + (payload?.cents ?? 0))
 })
 
 const PAIRS = [0, 1, 2, 3].map((index) => [`payer-${index}`, `payee-${index}`] as const)

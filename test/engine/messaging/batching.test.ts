@@ -51,6 +51,7 @@ const askAll = (
         return reply(node, method, body)
       },
       answer: () => {},
+      abandon: () => {},
       countInFlight: () => 0
     }
     const requests = makeRequests(exchange)

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Process, Sends, Sworm } from "@sworm/sworm"
 import { TestCluster } from "@sworm/sworm/testing"
-import { Effect, Layer, Option, Ref, Schema } from "effect"
+import { Effect, Fiber, Layer, Option, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { variants } from "../../../support/variants.ts"
 
@@ -39,7 +39,7 @@ const payers = Layer.provide(
         ),
       Balance: (_, { state }) => Ref.get(state)
     },
-    returned: ({ payload }, { state }) => Ref.update(state, (balance) => balance + payload.cents)
+    returned: ({ payload }, { state }) => Ref.update(state, (balance) => balance + (payload?.cents ?? 0))
   })
 )
 
@@ -81,6 +81,21 @@ describe.each(variants(["gossip", "postgres"] as const))("on %s, after the last 
       })
   )
 
+  it("a read during the outage waits for the new server", () =>
+    TestCluster.run(Layer.provideMerge(payers, payees), options, function* (cluster) {
+      const failOver = yield* startNodes(cluster)
+      yield* cluster.on("a", Effect.andThen(balanceOfPayee, pay(10)))
+      yield* Effect.andThen(cluster.advance("10 seconds"), cluster.on("a", pay(1000)))
+      yield* cluster.advance("1 second")
+      cluster.world.stores.change({ away: "silent" })
+      yield* cluster.advance("3 seconds")
+      const read = yield* Effect.forkChild(cluster.on("b", balanceOfPayee))
+      yield* cluster.advance("1 second")
+      failOver(6000)
+      cluster.world.stores.heal()
+      expect([yield* cluster.on("b", balanceOfPayee), yield* Fiber.join(read)]).toEqual([10, 10])
+    }))
+
   it("a process whose deletion was lost exists again", () =>
     TestCluster.run(Layer.provideMerge(payers, payees), options, function* (cluster) {
       const failOver = yield* startNodes(cluster)
@@ -106,4 +121,34 @@ describe.each(variants(["gossip", "postgres"] as const))("on %s, after the last 
       expect(yield* cluster.on("b", balanceOfPayee)).toBe(1011)
       expect(cluster.warnings.join()).toMatch(/lost writes of "bo".* stores them again/)
     }))
+})
+
+describe("in a cluster with sends whose database loses nothing,", () => {
+  const run = (
+    test: (
+      cluster: TestCluster.Cluster<Payees | Payers>,
+      failOver: (lagMs: number) => void
+    ) => Effect.Effect<void, unknown>
+  ) =>
+    TestCluster.run(Layer.provideMerge(payers, payees), { database: true, nodes: [] }, function* (cluster) {
+      const failOver = yield* startNodes(cluster)
+      yield* cluster.on("a", Effect.andThen(balanceOfPayee, pay(10)))
+      yield* cluster.advance("2300 millis")
+      yield* test(cluster, failOver)
+    })
+
+  it("reads that wait for the check of the server need no room in the mailbox", () =>
+    run((cluster) =>
+      Effect.map(
+        cluster.on("a", Effect.replicateEffect(balanceOfPayee, 1500, { concurrency: "unbounded" })),
+        (balances) => expect(new Set(balances)).toEqual(new Set([10]))
+      )
+    ))
+
+  it("a receiver keeps its instance when the server changes", () =>
+    run(Effect.fnUntraced(function* (cluster, failOver) {
+      failOver(0)
+      yield* cluster.on("a", Effect.flatMap(payee, (bo) => bo.Credit({ cents: 1 })))
+      expect(yield* cluster.on("a", balanceOfPayee)).toBe(11)
+    })))
 })

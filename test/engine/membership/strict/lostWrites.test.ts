@@ -86,7 +86,7 @@ it.each(["its watch reconnects", "it writes"])(
   async (occasion) => {
     const { logOf, loseVersionOfB, names, pass, read, reconnect, register, run, stage } = await formCluster()
     await run("a", loseVersionOfB)
-    await run("a", occasion === "it writes" ? Effect.forkDetach(register("new@b", 1)) : reconnect.open)
+    await run("a", occasion === "it writes" ? Effect.as(Effect.forkDetach(register("new@b", 1)), true) : reconnect.open)
     await pass(500)
     expect(logOf("b")).toMatch(/the store has lost writes.* it lacks the write of revision/)
     expect(logOf("a")).not.toMatch(/lost writes/)
