@@ -4,7 +4,7 @@
 import { Effect } from "effect"
 import type { Discovery } from "../../../src/Discovery.ts"
 import type { MemberRecord } from "../../../src/protocol/rules/members.ts"
-import { isVersionMismatch } from "../../../src/protocol/rules/versions.ts"
+import { isVersionMismatch, OTHER_CLUSTER_PREFIX } from "../../../src/protocol/rules/versions.ts"
 import type { TransportError, TransportFailure } from "../../../src/SwormError.ts"
 import { DialFailures } from "../../../src/messaging/transport/dialFailures.ts"
 import type { Dialler } from "../../../src/messaging/transport/dialler.ts"
@@ -17,11 +17,14 @@ export const DIAL_TIMEOUT_MS = 2000
 /** Stands for a failed discovery in a list of silent addresses. */
 export const SILENT_DISCOVERY = "its discovery"
 
+const ANSWERS: ReadonlyArray<TransportFailure> = ["Refused", "UnknownHost", "Self", "Configuration"]
+
 /**
- * The failures of a dial that show that no node of this cluster is at the address. After any other failure, one may be. A
- * node that rejects the handshake belongs to another cluster.
+ * Whether a failed dial shows that no node of this cluster is at the address. A node that rejects this node's secret or
+ * certificate may well be one. A node of another release is reported separately.
  */
-const ANSWERS: ReadonlyArray<TransportFailure> = ["Refused", "UnknownHost", "Handshake", "Self", "Configuration"]
+const isAnswer = ({ detail, reason }: TransportError): boolean =>
+  ANSWERS.includes(reason) || detail.includes(OTHER_CLUSTER_PREFIX) || isVersionMismatch(detail)
 
 /** The addresses of one round of dials at which a cluster may run, although this node has no connection to it. */
 export interface DialRound {
@@ -99,7 +102,7 @@ export const makeDial = (
     for (const [address, error] of ofPeers) {
       if (error.reason !== "Refused" || !hasLeft(address, knownMembers)) yield* logFailure(error)
     }
-    const silent = ofPeers.flatMap(([address, { reason }]) => ANSWERS.includes(reason) ? [] : address)
+    const silent = ofPeers.flatMap(([address, error]) => isAnswer(error) ? [] : address)
     return {
       isListedPeerSilent: silent.some((address) => discoveredAddresses.includes(address)),
       silent: discovery.hasFailed?.() === true ? [SILENT_DISCOVERY, ...silent] : silent,

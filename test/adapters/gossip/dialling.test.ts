@@ -65,7 +65,7 @@ it.effect("nodes that listen on IPv4 only cause no warning if their host name ha
   }))
 
 it.effect.each(
-  [["Refused", false], ["UnknownHost", false], ["Handshake", false], ["Timeout", true], ["Closed", true]] as const
+  [["Refused", false], ["UnknownHost", false], ["Handshake", true], ["Timeout", true], ["Closed", true]] as const
 )(
   "after a dial that fails with %s, whether a cluster may run at the address is %s",
   ([reason, isSilent]) =>
