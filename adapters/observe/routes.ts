@@ -98,10 +98,10 @@ const searchHandler = (nodeInternals: NodeInternals | undefined) =>
       limit: Schema.optionalKey(CountParameter)
     }),
     ({ from = 0, limit = 100, sworm, text = "" }) =>
-      Effect.sync(() => {
+      Effect.gen(function* () {
         if (nodeInternals === undefined) return errorResponse("this backend does not support searching", 501)
         const maxResults = Math.min(Math.max(1, limit), MAX_RESULTS)
-        const { entries, next } = nodeInternals.search(sworm, text, from, {
+        const { entries, next } = yield* nodeInternals.search(sworm, text, from, {
           maxResults,
           maxExamined: MAX_EXAMINED_NAMES
         })

@@ -80,6 +80,11 @@ export class InitialSync {
     return this.hasSynced ? Effect.sync(read) : Effect.andThen(this.untilSyncedOrTimeout, Effect.sync(read))
   }
 
+  /** Runs an effect once this node has been synced. */
+  runWhenSynced<A>(effect: Effect.Effect<A>): Effect.Effect<A> {
+    return Effect.suspend(() => this.hasSynced ? effect : Effect.andThen(this.untilSyncedOrTimeout, effect))
+  }
+
   /** Starts a stream once this node has been synced. */
   streamWhenSynced<A>(stream: Stream.Stream<A>): Stream.Stream<A> {
     return this.hasSynced ? stream : Stream.unwrap(Effect.as(this.untilSyncedOrTimeout, stream))

@@ -3,10 +3,12 @@ import type { Hosted } from "../model/hosted/hostedSworm.ts"
 import { keyOf } from "../protocol/table/keyOf.ts"
 import { LargeMap } from "../protocol/table/largeMap.ts"
 import type { AdoptedProcess } from "./adoptedProcess.ts"
+import { ProcessCensus } from "./census.ts"
 import { HASH_SEED } from "./hashSeed.ts"
 import type { LocalProcess } from "./localProcess.ts"
 
 export class LocalProcesses {
+  readonly census: ProcessCensus = new ProcessCensus((process) => this.get(process.sworm, process.name) === process)
   readonly #sworms = new Map<string, Hosted>()
   readonly #processes = new Map<string, LargeMap<LocalProcess>>()
   /** The adopted processes that have message handlers, by sworm and name. */
@@ -33,7 +35,7 @@ export class LocalProcesses {
     return this.#sworms.get(sworm)
   }
 
-  sworms(): IterableIterator<Hosted> {
+  sworms(): MapIterator<Hosted> {
     return this.#sworms.values()
   }
 
@@ -85,7 +87,10 @@ export class LocalProcesses {
     if (swormProcesses === undefined) {
       this.#processes.set(process.sworm, this.#cachedProcesses = swormProcesses = new LargeMap(HASH_SEED))
     }
+    const replaced = this.get(process.sworm, process.name)
+    if (replaced !== undefined) this.census.removed(replaced)
     swormProcesses.set(process)
+    this.census.added(process)
     if (process.snapshots !== undefined) this.#snapshottedCount++
     this.#lastName = process.name
     this.#lastSworm = process.sworm
@@ -97,6 +102,7 @@ export class LocalProcesses {
     const swormProcesses = this.#processesOf(process.sworm)
     if (swormProcesses?.get(process.name) === process) {
       swormProcesses.delete(process.name)
+      this.census.removed(process)
       if (process.snapshots !== undefined) this.#snapshottedCount--
     }
     this.#lastName = undefined

@@ -2,14 +2,14 @@
  * The lookups that see every registered process, whether it runs, waits for a node or sleeps. They wake no process. This
  * node's registry is read first, and the store only if the sworm has one and the registry can't settle the question.
  */
-import { Effect, Exit, Option, Stream } from "effect"
+import { Effect, Exit, Option, Predicate, Stream } from "effect"
 import { Method } from "../messaging/requests/table.ts"
 import {
+  collectRegistered,
   countRegistered,
   registeredEntry,
   registeredGroups,
-  type RegisteredName,
-  registeredNames
+  type RegisteredName
 } from "../node/directory/registeredNames.ts"
 import { compareText } from "../protocol/rules/ids.ts"
 import type { Entry, FoundRef, Query, RegisteredLookups } from "../Registry.ts"
@@ -114,11 +114,11 @@ const readAll = <A>(
   engine: EngineParts,
   sworm: string,
   { group, node, prefix }: Query<unknown, FoundRef>,
-  fromRegistry: () => A,
+  fromRegistry: Effect.Effect<A>,
   fromListing: (listing: Stream.Stream<RegisteredName, Unavailable>) => Effect.Effect<A, Unavailable>
 ): Effect.Effect<A, Unavailable> =>
   Effect.flatMap(Effect.andThen(engine.core.initialSync.untilSyncedOrTimeout, cannotWait), (isSync) => {
-    if (node !== undefined || !engine.waker.maySleep(sworm)) return Exit.succeed(fromRegistry())
+    if (node !== undefined || !engine.waker.maySleep(sworm)) return fromRegistry
     return isSync
       ? Exit.fail(new Unavailable({ operation: `list the names of "${sworm}"`, detail: CANNOT_WAIT_DETAIL }))
       : fromListing(engine.names.listing.all(sworm, { group, prefix }, "registered"))
@@ -129,18 +129,18 @@ const select = (
   sworm: string,
   query: Query<unknown, FoundRef> = {}
 ): Effect.Effect<ReadonlyArray<FoundEntry>, Unavailable> => {
-  const { group, node, prefix = "", type, where } = query
-  const matchingEntry = (listed: RegisteredName): ReadonlyArray<FoundEntry> => {
-    if (!listed.name.startsWith(prefix) || (type !== undefined && listed.type !== type)) return []
+  const { node, type, where } = query
+  const matchingEntry = (listed: RegisteredName): FoundEntry | undefined => {
+    if (type !== undefined && listed.type !== type) return undefined
     const found = withRef(engine, sworm, listed)
-    return (node === undefined || found.ref.node === node) && (where === undefined || where(found)) ? [found] : []
+    return (node === undefined || found.ref.node === node) && (where === undefined || where(found)) ? found : undefined
   }
   const matches = readAll(
     engine,
     sworm,
     query,
-    () => registeredNames(engine.core.parts.directory, sworm, group).flatMap(matchingEntry).toArray(),
-    (listing) => Stream.runCollect(Stream.flattenIterable(Stream.map(listing, matchingEntry)))
+    collectRegistered(engine.core.parts.directory, sworm, query, matchingEntry),
+    (listing) => Stream.runCollect(Stream.filter(Stream.map(listing, matchingEntry), Predicate.isNotUndefined))
   )
   return Effect.map(matches, (entries) => entries.sort((a, b) => compareText(a.ref.name, b.ref.name)))
 }
@@ -162,10 +162,10 @@ export const registeredLookupsOf = (engine: EngineParts): RegisteredLookups => {
     registered: (sworm) => refs(sworm),
     members: refs,
     count: (sworm, node) =>
-      readAll(engine, sworm, { node }, () => countRegistered(directory, sworm, node), Stream.runCount),
+      readAll(engine, sworm, { node }, Effect.sync(() => countRegistered(directory, sworm, node)), Stream.runCount),
     groups: (sworm) =>
       Effect.map(
-        readAll(engine, sworm, {}, () => registeredGroups(directory, sworm), groupsIn),
+        readAll(engine, sworm, {}, Effect.sync(() => registeredGroups(directory, sworm)), groupsIn),
         (groups) => [...groups].sort(compareText)
       )
   }

@@ -17,7 +17,6 @@ import { haveRegistrationsEnded } from "../../protocol/rules/lives.ts"
 import type { DurableEntry, GroupMembers, StoredQuery } from "../../Registry.ts"
 import { Unavailable } from "../../SwormError.ts"
 import { compareUtf8 } from "../../util/compareUtf8.ts"
-import { polling } from "../../util/time/pollingLoops.ts"
 import type { DurableNames } from "./durableNames.ts"
 import type { StoreHosts } from "./storeHosts.ts"
 import type { Waker } from "./waker.ts"
@@ -27,8 +26,6 @@ const MAX_PAGE_SIZE = 200
 /** The retry schedule for one page of a group's members. */
 const RETRY_SCHEDULE = Schedule.spaced("500 millis")
 const RETRY_FOR_MS = 30_000
-/** A cached sort order of names is dropped after one or two such periods without a listing. */
-const SORT_CACHE_IDLE_MS = 60_000
 
 /** A part of a list, which may be empty. The next part begins after `last`, which is `undefined` at the end. */
 interface ListPart {
@@ -53,6 +50,7 @@ export class NameLister {
     this.#waker = waker
     this.#core = core
     this.#durable = durable
+    core.parts.directory.sortedNames.dropUnusedWith(core.parts.fork)
     core.parts.requests.answer(
       Method.stored,
       ({ sworm, ...query }) => Effect.catch(this.#readOwnStore(sworm, query), Effect.succeed)
@@ -169,7 +167,7 @@ export class NameLister {
    * store.
    */
   #mergingReader(sworm: string, query: StoredQuery, scope: ListedNames): ReadPart {
-    const { parts: { directory, fork }, initialSync } = this.#core
+    const { parts: { directory }, initialSync } = this.#core
     const { group, limit = MAX_PAGE_SIZE } = query
     const claimedEntry = (name: string): RegisteredName | "adopted" | undefined => {
       const claim = directory.registeredClaim(sworm, name)
@@ -182,7 +180,6 @@ export class NameLister {
       if (after !== query.after) yield* Effect.yieldNow
       let names: ReadonlyArray<string> | undefined
       while ((names = directory.sortedNames.page(sworm, { ...query, after, limit })) === undefined) {
-        this.#dropUnusedSortOrders(fork)
         yield* Effect.yieldNow
       }
       const problem = this.whyIncomplete(sworm, scope)
@@ -203,12 +200,6 @@ export class NameLister {
       return { listed, last }
     }).bind(this)
   }
-
-  readonly #dropUnusedSortOrders = polling(
-    SORT_CACHE_IDLE_MS,
-    () => !this.#core.parts.directory.sortedNames.isEmpty,
-    () => this.#core.parts.directory.sortedNames.dropUnused()
-  )
 
   /** Returns the reason why this node can't know all names of a sworm, or `undefined` if it can. */
   whyIncomplete(sworm: string, scope: ListedNames): string | undefined {

@@ -300,7 +300,7 @@ export class Directory {
   }
 
   /** Returns the slot of a name, for reading only. A name in cold storage stays there, and gets a temporary slot. */
-  #readSlot(sworm: string, name: string): NameSlot | undefined {
+  readSlot(sworm: string, name: string): NameSlot | undefined {
     const slot = this.warmSlot(sworm, name)
     if (slot !== undefined || this.#isLastNameUnknown || this.#coldStorage.isEmpty) return slot
     const coldSlot = this.#coldStorage.read(sworm, name)
@@ -349,12 +349,12 @@ export class Directory {
   }
 
   view(sworm: string, name: string): NameView {
-    return this.#readSlot(sworm, name)?.view ?? EMPTY_VIEW
+    return this.readSlot(sworm, name)?.view ?? EMPTY_VIEW
   }
 
   /** Returns the claim that takes precedence among those of a name, whether or not a node is running the process. */
   firstClaim(sworm: string, name: string): Claim | undefined {
-    return this.#readSlot(sworm, name)?.first
+    return this.readSlot(sworm, name)?.first
   }
 
   /**
@@ -362,7 +362,7 @@ export class Directory {
    * is none, but a node is about to continue or replace the process, the previous claim is returned.
    */
   registeredClaim(sworm: string, name: string): Claim | undefined {
-    const slot = this.#readSlot(sworm, name)
+    const slot = this.readSlot(sworm, name)
     return slot?.first ?? this.#continuingClaim(slot) ??
       (this.awaitsSuccessor(sworm, name) ? this.replacements.get(keyOf(sworm, name))!.claim : undefined)
   }
@@ -379,7 +379,7 @@ export class Directory {
    * storage.
    */
   entryAt(section: SectionId, sworm: string, name: string): NameEntry | undefined {
-    return this.#readSlot(sworm, name)?.entryOf(section)
+    return this.readSlot(sworm, name)?.entryOf(section)
   }
 
   /** Whether a process has this name or alias, even if that process is moving or no node is running it. */
@@ -399,7 +399,7 @@ export class Directory {
    * The node of the running instance is about to decide whether the process continues or is deleted.
    */
   mayContinue(sworm: string, name: string): boolean {
-    if (this.#continuingClaim(this.#readSlot(sworm, name)) !== undefined) return true
+    if (this.#continuingClaim(this.readSlot(sworm, name)) !== undefined) return true
     const aliasedSlots = this.#findSworm(sworm)?.aliases.get(name)
     return aliasedSlots !== undefined && [...aliasedSlots].some((slot) => this.#continuingClaim(slot) !== undefined)
   }
@@ -434,7 +434,7 @@ export class Directory {
   /** Returns the slot of the process that has this name or alias. */
   resolve(sworm: string, name: string): NameSlot | undefined {
     const names = this.#findSworm(sworm)
-    const slot = this.#readSlot(sworm, name)
+    const slot = this.readSlot(sworm, name)
     if (names === undefined || names.aliases.size === 0 || slot?.top !== undefined) return slot
     return this.bestWithAlias(sworm, name) ?? slot
   }

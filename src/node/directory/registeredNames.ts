@@ -2,11 +2,13 @@
  * Lists and counts the processes in this node's registry, including those that wait for a node. An adopted name ends with
  * its node, so it never waits.
  */
+import type { Effect } from "effect"
 import type { DurableEntry } from "../../Registry.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import type { Directory } from "./directory.ts"
 import type { NameSlot } from "./nameSlot.ts"
 import { countRunning } from "./runningNames.ts"
+import { collectNames, type NameRange } from "./scanNames.ts"
 
 export type RegisteredName = Omit<DurableEntry, "isAsleep">
 
@@ -24,17 +26,19 @@ export const registeredEntry = (directory: Directory, sworm: string, name: strin
   return slot && listedOf(directory, slot)
 }
 
-/** Yields all processes of a sworm, or the members of one group. */
-export function* registeredNames(directory: Directory, sworm: string, group?: string): Generator<RegisteredName> {
-  if (group === undefined) {
-    for (const slot of directory.slots(sworm)) yield* [listedOf(directory, slot) ?? []].flat()
-    return
-  }
-  for (const name of directory.claimedIn(sworm, group)) {
-    const listed = registeredEntry(directory, sworm, name)
-    if (listed?.name === name) yield listed
-  }
-}
+/** Collects the results of `pick` for the processes in a range. */
+export const collectRegistered = <A>(
+  directory: Directory,
+  sworm: string,
+  range: NameRange,
+  pick: (listed: RegisteredName) => A | undefined
+): Effect.Effect<Array<A>> =>
+  collectNames(directory, sworm, range, (slot) => {
+    const listed = listedOf(directory, slot)
+    return listed !== undefined && (range.group === undefined || listed.groups.includes(range.group))
+      ? pick(listed)
+      : undefined
+  })
 
 const unheldNames = (directory: Directory, sworm: string): ReadonlyArray<RegisteredName> =>
   [...directory.unheld(sworm)].flatMap((slot) => listedOf(directory, slot) ?? [])

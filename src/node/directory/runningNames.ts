@@ -1,4 +1,5 @@
 /** Lists and counts the processes of a sworm that run on living nodes. */
+import { Effect } from "effect"
 import type { Held } from "../../protocol/rules/claims.ts"
 import { compareText, nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import type { Entry, Query } from "../../Registry.ts"
@@ -6,6 +7,7 @@ import type { ProcessRef } from "../../SwormError.ts"
 import type { Directory } from "./directory.ts"
 import { addCount } from "../../util/addCount.ts"
 import { entryOf, type NameSlot } from "./nameSlot.ts"
+import { collectNames, type NameRange } from "./scanNames.ts"
 
 const byName = (a: ProcessRef, b: ProcessRef): number => compareText(a.name, b.name)
 
@@ -17,29 +19,36 @@ export function* runningNames(directory: Directory, sworm: string): Generator<re
   }
 }
 
-export const runningRefs = (directory: Directory, sworm: string): Array<ProcessRef> =>
-  Array.from(runningNames(directory, sworm), ([slot]) => slot.ref!).sort(byName)
+/** Collects the results of `pick` for the processes in a range that run on living nodes. */
+export const collectRunning = <A>(
+  directory: Directory,
+  sworm: string,
+  range: NameRange,
+  pick: (slot: NameSlot, top: Held) => A | undefined
+): Effect.Effect<Array<A>> =>
+  collectNames(directory, sworm, range, (slot) => {
+    const { top } = slot
+    if (top === undefined || directory.isGone(top.section)) return undefined
+    return range.group === undefined || top.claim.groups.includes(range.group) ? pick(slot, top) : undefined
+  })
 
-export const runningMembers = (directory: Directory, sworm: string, group: string): Array<ProcessRef> =>
-  [...directory.claimedIn(sworm, group)].flatMap((name) => {
-    const ref = directory.ref(sworm, name)
-    // The name is compared because, if no process has this name, `ref` may resolve it as the alias of another process,
-    // which isn't a member of the group.
-    return ref?.name === name ? ref : []
-  }).sort(byName)
+/** Returns all running processes, or the members of one group. */
+export const runningRefs = (directory: Directory, sworm: string, group?: string): Effect.Effect<Array<ProcessRef>> =>
+  Effect.map(collectRunning(directory, sworm, { group }, (slot) => slot.ref), (refs) => refs.sort(byName))
 
-export const selectRunning = (directory: Directory, sworm: string, query: Query = {}): ReadonlyArray<Entry> => {
-  const { group, node, prefix, type, where } = query
-  const entries: Array<Entry> = []
-  for (const [slot, top] of runningNames(directory, sworm)) {
-    if (prefix !== undefined && !slot.name.startsWith(prefix)) continue
-    if (node !== undefined && nodeOf(top.section) !== node) continue
-    if (type !== undefined && top.claim.spec?.type !== type) continue
-    if (group !== undefined && !top.claim.groups.includes(group)) continue
+export const selectRunning = (
+  directory: Directory,
+  sworm: string,
+  query: Query = {}
+): Effect.Effect<ReadonlyArray<Entry>> => {
+  const { node, type, where } = query
+  const matches = collectRunning(directory, sworm, query, (slot, top) => {
+    if (node !== undefined && nodeOf(top.section) !== node) return undefined
+    if (type !== undefined && top.claim.spec?.type !== type) return undefined
     const entry = entryOf(slot, top)
-    if (where === undefined || where(entry)) entries.push(entry)
-  }
-  return entries.sort((a, b) => byName(a.ref, b.ref))
+    return where === undefined || where(entry) ? entry : undefined
+  })
+  return Effect.map(matches, (entries) => entries.sort((a, b) => byName(a.ref, b.ref)))
 }
 
 /** Counts the sworm's names on one node, or on all living nodes. */

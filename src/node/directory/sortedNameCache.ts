@@ -6,6 +6,12 @@
 import { SortedKeys } from "../../model/rows/sortedKeys.ts"
 import type { StoredQuery } from "../../Registry.ts"
 import { SLICE_SIZE } from "../../util/pacing/timeSlicing.ts"
+import { polling, type StartPolling } from "../../util/time/pollingLoops.ts"
+
+/** A cached list is dropped after one or two such periods without a use. */
+const IDLE_MS = 60_000
+
+type Fork = Parameters<StartPolling>[0]
 
 /**
  * Reads the names of a sworm or a group in any order. The reader may pause, and the names that are added to
@@ -27,9 +33,16 @@ export class SortedNameCache {
   readonly #readNames: ReadNames
   /** The sorted name lists, by sworm and group. The list under the group `undefined` has all names of its sworm. */
   readonly #sworms = new Map<string, Map<string | undefined, SortedNameList>>()
+  readonly #dropPeriodically = polling(IDLE_MS, () => !this.isEmpty, () => this.dropUnused())
+  #fork: Fork | undefined
 
   constructor(read: ReadNames) {
     this.#readNames = read
+  }
+
+  /** From now on, unused lists are dropped by a fiber that `fork` starts. */
+  dropUnusedWith(fork: Fork): void {
+    this.#fork = fork
   }
 
   get isEmpty(): boolean {
@@ -62,6 +75,7 @@ export class SortedNameCache {
     // memory.
     if (order.unreadNames === undefined) return order.names.page(query)
     this.#sworms.getOrInsertComputed(sworm, () => new Map()).set(group, order)
+    if (this.#fork !== undefined) this.#dropPeriodically(this.#fork)
     return undefined
   }
 

@@ -17,13 +17,15 @@ import type { ProcessRef } from "../../SwormError.ts"
 import { haveRegistrationsEnded, overlap } from "../../protocol/rules/lives.ts"
 import { OrderedMap } from "../../protocol/table/orderedMap.ts"
 import { entryOf, type NameSlot } from "./nameSlot.ts"
+import { scanNames, type ScannedNames } from "./scanNames.ts"
+import { type WatchedNames, WatcherIndex } from "./watcherIndex.ts"
 
 /** The most sleeping processes per sworm whose last claims are retained, so that watchers can report their deletion. */
 const MAX_SLEEPERS = 10_000
 
 /** The methods of the directory that watches use to read the registry. */
-export interface NameIndex {
-  readonly slots: (sworm: string) => Iterable<NameSlot>
+export interface NameIndex extends ScannedNames {
+  readonly allWithAlias: (sworm: string, alias: string) => ReadonlyArray<NameSlot>
   readonly resolve: (sworm: string, name: string) => NameSlot | undefined
   /** Whether the sworm's names are durable, in which case a name without a claim may belong to a sleeping process. */
   readonly isStored: (sworm: string) => boolean
@@ -32,29 +34,42 @@ export interface NameIndex {
   readonly awaitsSuccessor: (sworm: string, name: string) => boolean
 }
 
-/**
- * Identifies the process behind a monitored name or alias, until that process is deleted. A monitor needs the process's
- * own name, because the deletion of a sleeping process isn't visible under its aliases.
- */
-export interface MonitoredProcess {
-  name?: string | undefined
-  /** Whether the last event reported that the process is sleeping, which was known only from the store. */
-  isFoundAsleep?: boolean
+/** Lets the reader of a monitor pass on what only the store knows. */
+export interface MonitorControl {
+  /** Says that the monitored name or alias belongs to this sleeping process. The monitor sets this function when it begins. */
+  foundAsleep?: (name: string) => void
 }
 
 interface Watcher {
-  readonly target: WatchTarget
+  readonly target: WatchedNames
+  /** Monitors also react to changes of the membership. */
+  readonly isMonitor: boolean
   /** The slots whose changes haven't been reported to the watcher yet, each with the claim that was reported last. */
   readonly pending: Map<NameSlot, Held | undefined>
-  /** The monitored process, or `undefined` for a watch. Monitors also react to changes of the membership. */
-  readonly process: MonitoredProcess | undefined
+  /**
+   * The own name of a monitored process, until that process is deleted. A monitor needs it because the deletion of a
+   * sleeping process isn't visible under its aliases.
+   */
+  processName: string | undefined
   resume: (() => void) | undefined
+}
+
+interface SwormWatchers {
+  readonly all: Set<Watcher>
+  readonly index: WatcherIndex<Watcher>
+  /** The watchers that have had pending changes since `isPending` has last looked. */
+  readonly behind: Set<Watcher>
+}
+
+interface Subscription<A> {
+  readonly first: A
+  readonly next: () => ReadonlyArray<A>
 }
 
 /** Turns changes of the registry into the event streams of `watch` and `monitor`. */
 export class Watches {
   readonly #index: NameIndex
-  readonly #watchers = new Map<string, Set<Watcher>>()
+  readonly #watchers = new Map<string, SwormWatchers>()
   /** The last claims of watched processes that have recently gone to sleep, by sworm and name. */
   readonly #sleepingClaims = new Map<string, OrderedMap<string, Held>>()
 
@@ -66,12 +81,11 @@ export class Watches {
     const watchers = this.#watchers.get(slot.sworm)
     if (watchers === undefined) return
     const before = this.#takeClaimOfDeletedSleeper(slot) ?? last
-    for (const watcher of watchers) {
-      const { process, target } = watcher
-      if (process?.name !== slot.name && !matches(target, slot, before) && !matches(target, slot, slot.top)) continue
-      if (process === undefined && before !== undefined && this.#isAsleep(slot)) this.#retainSleepingClaim(slot, before)
+    for (const watcher of watchers.index.of(slot.name, [...aliasesIn(before), ...aliasesIn(slot.top)])) {
+      if (!watcher.isMonitor && before !== undefined && this.#isAsleep(slot)) this.#retainSleepingClaim(slot, before)
       const isDeletedWhileAsleep = before?.claim.mode === "released" && watcher.pending.get(slot) === undefined
       if (isDeletedWhileAsleep || !watcher.pending.has(slot)) watcher.pending.set(slot, before)
+      watchers.behind.add(watcher)
       watcher.resume?.()
     }
   }
@@ -97,18 +111,18 @@ export class Watches {
 
   /** Whether a watcher has yet to report a change of the name. */
   isPending(slot: NameSlot): boolean {
-    for (const { pending } of this.#watchers.get(slot.sworm) ?? []) if (pending.has(slot)) return true
+    const behind = this.#watchers.get(slot.sworm)?.behind
+    for (const watcher of behind ?? []) {
+      if (watcher.pending.has(slot)) return true
+      if (watcher.pending.size === 0) behind!.delete(watcher)
+    }
     return false
   }
 
   /** Returns a predicate for the sworm's watched names, or `undefined` if the sworm has no watchers. */
   watched(sworm: string): ((name: string) => boolean) | undefined {
     const watchers = this.#watchers.get(sworm)
-    if (watchers === undefined) return undefined
-    return (name) => {
-      for (const { process, target } of watchers) if (coversName(target, name) || process?.name === name) return true
-      return false
-    }
+    return watchers && ((name) => watchers.index.covers(name))
   }
 
   /**
@@ -116,32 +130,58 @@ export class Watches {
    */
   membersChanged(): void {
     for (const watchers of this.#watchers.values()) {
-      for (const watcher of watchers) if (watcher.process !== undefined || watcher.pending.size > 0) watcher.resume?.()
+      for (const watcher of watchers.all) if (watcher.isMonitor || watcher.pending.size > 0) watcher.resume?.()
     }
   }
 
-  /** Emits the current state, then the result of `next` whenever something may have changed. */
+  #subscribe(sworm: string, target: WatchedNames, isMonitor: boolean): Watcher {
+    const watcher: Watcher = { target, isMonitor, pending: new Map(), processName: undefined, resume: undefined }
+    const { all, index } = this.#watchers.getOrInsertComputed(sworm, () => ({
+      all: new Set(),
+      index: new WatcherIndex(),
+      behind: new Set()
+    }))
+    all.add(watcher)
+    index.add(target, watcher)
+    return watcher
+  }
+
+  #unsubscribe(sworm: string, watcher: Watcher): void {
+    this.#setProcessName(sworm, watcher, undefined)
+    const { all, behind, index } = this.#watchers.get(sworm)!
+    index.delete(watcher.target, watcher)
+    behind.delete(watcher)
+    all.delete(watcher)
+    if (all.size > 0) return
+    this.#watchers.delete(sworm)
+    this.#sleepingClaims.delete(sworm)
+  }
+
+  #setProcessName(sworm: string, watcher: Watcher, name: string | undefined): void {
+    const watchers = this.#watchers.get(sworm)
+    const { processName: before, target } = watcher
+    if (name === before || watchers?.all.has(watcher) !== true || !("name" in target)) return
+    if (before !== undefined && before !== target.name) watchers.index.delete({ name: before }, watcher)
+    if (name !== undefined) watchers.index.add({ name }, watcher)
+    watcher.processName = name
+  }
+
+  /**
+   * Emits the current state, then the result of `next` whenever something may have changed. The watcher is subscribed
+   * before `begin` reads the state, so that no change is missed.
+   */
   #eventStream<A>(
     sworm: string,
-    target: WatchTarget,
-    process: MonitoredProcess | undefined,
-    begin: (watcher: Watcher) => { readonly first: A; readonly next: () => ReadonlyArray<A> }
+    target: WatchedNames,
+    isMonitor: boolean,
+    begin: (watcher: Watcher) => Effect.Effect<Subscription<A>>
   ): Stream.Stream<A> {
     return Stream.unwrap(Effect.gen({ self: this }, function* () {
-      const watcher: Watcher = { target, pending: new Map(), process, resume: undefined }
-      // Subscribing and reading the state are one synchronous step, so that no change is missed.
-      const subscribe = Effect.sync(() => {
-        this.#watchers.set(sworm, (this.#watchers.get(sworm) ?? new Set<Watcher>()).add(watcher))
-        return begin(watcher)
-      })
-      const unsubscribe = Effect.sync(() => {
-        const watchers = this.#watchers.get(sworm)
-        watchers?.delete(watcher)
-        if (watchers?.size !== 0) return
-        this.#watchers.delete(sworm)
-        this.#sleepingClaims.delete(sworm)
-      })
-      const { first, next } = yield* Effect.acquireRelease(subscribe, () => unsubscribe)
+      const watcher = yield* Effect.acquireRelease(
+        Effect.sync(() => this.#subscribe(sworm, target, isMonitor)),
+        (watcher) => Effect.sync(() => this.#unsubscribe(sworm, watcher))
+      )
+      const { first, next } = yield* begin(watcher)
       const nextEvents = Effect.callback<ReadonlyArray<A>>((resume) => {
         const events = next()
         if (events.length > 0) return resume(Effect.succeed(events))
@@ -156,17 +196,40 @@ export class Watches {
     }))
   }
 
-  watch(sworm: string, target: WatchTarget): Stream.Stream<WatchEvent> {
-    return this.#eventStream<WatchEvent>(sworm, target, undefined, (watcher) => {
-      const entries = [...this.#index.slots(sworm)].flatMap((slot) =>
-        slot.top !== undefined && matches(target, slot, slot.top) ? [entryOf(slot, slot.top)] : []
-      )
+  watch(sworm: string, watched: WatchTarget): Stream.Stream<WatchEvent> {
+    const target = watched === "everything" ? { prefix: "" } : watched
+    return this.#eventStream<WatchEvent>(sworm, target, false, (watcher) => {
       const next = (): ReadonlyArray<WatchEvent> => {
         const changes = [...watcher.pending].filter(([slot]) => !this.#mayHaveBeenDeleted(slot))
         for (const [slot] of changes) watcher.pending.delete(slot)
         return changes.flatMap(([slot, before]) => this.#isAsleep(slot) ? [] : changeOf(slot, before))
       }
-      return { first: { _tag: "Present", entries }, next }
+      return Effect.map(
+        this.#presentEntries(sworm, watcher),
+        (entries) => ({ first: { _tag: "Present", entries }, next })
+      )
+    })
+  }
+
+  /** Reads the watched entries. The changes during a long read are included, so the result is the state at its end. */
+  #presentEntries(sworm: string, { pending, target }: Watcher): Effect.Effect<ReadonlyArray<Entry>> {
+    const entries = new Map<string, Entry>()
+    const read = (slot: NameSlot | undefined): void => {
+      if (slot === undefined) return
+      const { name, top } = slot
+      const isWatched = "prefix" in target || name === target.name || aliasesIn(top).includes(target.name)
+      if (top !== undefined && isWatched) entries.set(name, entryOf(slot, top))
+      else entries.delete(name)
+    }
+    const readAll = "prefix" in target
+      ? scanNames(this.#index, sworm, target, read)
+      : Effect.sync(() =>
+        [this.#index.readSlot(sworm, target.name), ...this.#index.allWithAlias(sworm, target.name)].forEach(read)
+      )
+    return Effect.map(readAll, () => {
+      for (const slot of pending.keys()) read(slot)
+      pending.clear()
+      return [...entries.values()]
     })
   }
 
@@ -183,25 +246,31 @@ export class Watches {
     return isEmpty && endReason === undefined && this.#index.isStored(sworm)
   }
 
-  monitor(sworm: string, name: string, process: MonitoredProcess): Stream.Stream<MonitorEvent> {
-    return this.#eventStream<MonitorEvent>(sworm, { name }, process, (watcher) => {
-      let last = this.#stateOf(sworm, name, undefined, undefined)
-      process.name = last.up?.ref.name
-      const next = (): ReadonlyArray<MonitorEvent> => {
-        watcher.pending.clear()
-        if (process.isFoundAsleep === true && last.isFinal) last = { ...last, reason: "Stopped", isFinal: false }
-        process.isFoundAsleep = false
-        const current = this.#stateOf(sworm, name, last, process.name)
-        if (current.up !== undefined || (current.isFinal && current.reason !== "NotRegistered")) {
-          process.name = current.up?.ref.name
+  monitor(sworm: string, name: string, control: MonitorControl): Stream.Stream<MonitorEvent> {
+    return this.#eventStream<MonitorEvent>(sworm, { name }, true, (watcher) =>
+      Effect.sync(() => {
+        let last = this.#stateOf(sworm, name, undefined, undefined)
+        let isFoundAsleep = false
+        this.#setProcessName(sworm, watcher, last.up?.ref.name)
+        control.foundAsleep = (processName) => {
+          isFoundAsleep = true
+          this.#setProcessName(sworm, watcher, processName)
         }
-        if (current === last) return []
-        const events = transitions(last, current)
-        last = current.up !== undefined ? current : { ...current, lastInstance: last.up ?? last.lastInstance }
-        return events
-      }
-      return { first: eventOf(last, undefined), next }
-    })
+        const next = (): ReadonlyArray<MonitorEvent> => {
+          watcher.pending.clear()
+          if (isFoundAsleep && last.isFinal) last = { ...last, reason: "Stopped", isFinal: false }
+          isFoundAsleep = false
+          const current = this.#stateOf(sworm, name, last, watcher.processName)
+          if (current.up !== undefined || (current.isFinal && current.reason !== "NotRegistered")) {
+            this.#setProcessName(sworm, watcher, current.up?.ref.name)
+          }
+          if (current === last) return []
+          const events = transitions(last, current)
+          last = current.up !== undefined ? current : { ...current, lastInstance: last.up ?? last.lastInstance }
+          return events
+        }
+        return { first: eventOf(last, undefined), next }
+      }))
   }
 
   #stateOf(sworm: string, name: string, last: MonitorState | undefined, processName: string | undefined): MonitorState {
@@ -321,12 +390,7 @@ const transitions = (last: MonitorState, current: MonitorState): ReadonlyArray<M
   ]
 }
 
-const coversName = (target: WatchTarget, name: string): boolean =>
-  target === "everything" || ("prefix" in target ? name.startsWith(target.prefix) : name === target.name)
-
-const matches = (target: WatchTarget, { name }: NameSlot, held: Held | undefined): boolean =>
-  coversName(target, name) ||
-  (typeof target === "object" && "name" in target && held?.claim.extras?.aliases.includes(target.name) === true)
+const aliasesIn = (held: Held | undefined): ReadonlyArray<string> => held?.claim.extras?.aliases ?? []
 
 const changeOf = (slot: NameSlot, before: Held | undefined): ReadonlyArray<WatchEvent> => {
   const { top } = slot

@@ -24,9 +24,11 @@ const RETRY_MS = 100
  */
 const processesWithTimerAhead = new WeakSet<LocalProcess>()
 
+export const hasTimerAhead = (process: LocalProcess): boolean => processesWithTimerAhead.has(process)
+
 /** Describes a timer of the process that waits because a clock was set back. */
 export const timerAheadOf = (process: LocalProcess): string | undefined =>
-  processesWithTimerAhead.has(process)
+  hasTimerAhead(process)
     ? describeTimerAhead(process.sworm, process.name, process.image.timers, process.wallMs())
     : undefined
 
@@ -34,8 +36,9 @@ export const timerAheadOf = (process: LocalProcess): string | undefined =>
 export const checkTimers = (process: LocalProcess): void => {
   processesWithTimerAhead.add(process)
   const text = timerAheadOf(process)
-  if (text === undefined) processesWithTimerAhead.delete(process)
-  else process.warn(text, "timer ahead")
+  if (text === undefined) return void processesWithTimerAhead.delete(process)
+  process.owner.census?.note(process)
+  process.warn(text, "timer ahead")
 }
 
 /** Holds one alarm for each timer of this node's processes, and fires the timers when they are due. */

@@ -112,6 +112,9 @@ export interface StuckTimer {
 
 const NO_STUCK_TIMERS: ReadonlyArray<StuckTimer> = []
 
+/** Whether a timer of the process has failed, or is paused. */
+export const hasAttempts = (process: object): boolean => (attemptsByProcess.get(process)?.length ?? 0) > 0
+
 /** Returns the timers of a process that need an operator. */
 export const stuckTimersOf = (process: object): ReadonlyArray<StuckTimer> =>
   attemptsByProcess.get(process)?.flatMap(({ failures, isUnreadable, timer }) => {

@@ -51,7 +51,7 @@ export type ImageOrigin = "args" | "snapshot" | "move"
 export interface TimedProcess<P> extends ProcessBase {
   readonly owner: Pick<
     OwnerOf<P>,
-    "armTimers" | "checkTimers" | "declaredFields" | "fork" | "listTimers" | "timerFailed" | "timerFired"
+    "armTimers" | "census" | "checkTimers" | "declaredFields" | "fork" | "listTimers" | "timerFailed" | "timerFired"
   >
   readonly probation: Probation | undefined
   readonly awaitsShutdown: boolean
@@ -267,6 +267,7 @@ export abstract class TimerScheduler<P extends TimedProcess<P>> {
   #sendMessage(timer: Timer, onEnded?: () => void): void {
     const process = this.process
     const { payload: encoded, tag } = timer
+    process.owner.census?.note(process)
     const message = process.type.messages.get(tag)
     // A room's cleanup timer (`~Sweep`) remains after a deploy has removed `Room.from`. The timer is cancelled, so that
     // it doesn't keep the process awake.

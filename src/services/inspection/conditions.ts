@@ -49,18 +49,16 @@ type OwnCondition = Omit<Condition, "node" | "answeredInMs" | "clockAheadMs" | "
 const ownCondition = Effect.fnUntraced(
   function* (engine: InspectedParts, withProblems: boolean): Effect.fn.Return<OwnCondition> {
     const { parts } = engine.core
-    let [count, waiting] = [0, 0]
+    const count = parts.processes.sworms().reduce((sum, { id }) => sum + parts.processes.count(id), 0)
+    let waiting = 0
     let busiest: Array<BusyProcess> = []
-    for (const { id: sworm } of parts.processes.sworms()) {
-      for (const { name, queued: { length } } of parts.processes.of(sworm)) {
-        count++
-        waiting += length
-        if (length <= (busiest[MAX_BUSIEST - 1]?.waiting ?? 0)) continue
-        busiest = [...busiest, { sworm, name, waiting: length }].sort((a, b) => b.waiting - a.waiting).slice(
-          0,
-          MAX_BUSIEST
-        )
-      }
+    for (const { name, queued: { length }, sworm } of parts.processes.census.noteworthy()) {
+      waiting += length
+      if (length <= (busiest[MAX_BUSIEST - 1]?.waiting ?? 0)) continue
+      busiest = [...busiest, { sworm, name, waiting: length }].sort((a, b) => b.waiting - a.waiting).slice(
+        0,
+        MAX_BUSIEST
+      )
     }
     return {
       ...usage(),

@@ -9,7 +9,9 @@ import type { CallObserver } from "../../messaging/calls/callObservation.ts"
 import type { Message } from "../../model/hosted/hostedSworm.ts"
 import type { NodeProjections } from "../../model/hosted/projections.ts"
 import type { CountQuery, NameCount } from "../../model/rows/nameRecords.ts"
-import { entryOf } from "../../node/directory/nameSlot.ts"
+import type { ProcessCensus } from "../../process/census.ts"
+import { inSlices } from "../../util/pacing/timeSlicing.ts"
+import { entryOf, type NameSlot } from "../../node/directory/nameSlot.ts"
 import { countRunning, countsByNode } from "../../node/directory/runningNames.ts"
 import type { CallTotals } from "../../process/load/callLatency.ts"
 import type { Entry } from "../../Registry.ts"
@@ -119,7 +121,7 @@ export interface NodeInternals extends ConditionRequests {
    * Returns one page of the names that contain `text`, starting at the offset `from`. A page has at most `maxResults`
    * names, and examines at most `maxExamined`.
    */
-  readonly search: (sworm: string, text: string, from: number, limits: FindLimits) => Page
+  readonly search: (sworm: string, text: string, from: number, limits: FindLimits) => Effect.Effect<Page>
   /** Finds names of one sworm or of all, the best matches first. */
   readonly find: (text: string, sworm: string | undefined, limits: FindLimits) => Effect.Effect<FoundNames>
 }
@@ -179,44 +181,43 @@ export const makeNodeInternals = (engine: InspectedParts): NodeInternals => {
       const counts = directory.sworms().flatMap((sworm) => [...directory.counts(sworm)])
       return Object.fromEntries(countsByNode(directory, counts))
     },
-    processes: () => {
-      const totals: Array<ProcessTotals> = []
-      for (const { id: sworm } of processes.sworms()) {
-        const byType = new Map<string, Map<string, ProcessTotals>>()
-        for (const process of processes.of(sworm)) {
-          const { queued, type: { name: type } } = process
-          const status = statusOf(process)
-          let byStatus = byType.get(type)
-          if (byStatus === undefined) byType.set(type, byStatus = new Map())
-          let group = byStatus.get(status)
-          if (group === undefined) {
-            byStatus.set(status, group = { sworm, type, status, count: 0, waiting: 0 })
-            totals.push(group)
-          }
-          group.count++
-          group.waiting += queued.length
-        }
-      }
-      return totals
-    },
+    processes: () => processTotals(processes.census),
     times: () => nodeTimesOf(timings.recent),
     totalTimes: () => timings.totals,
     observeCalls: (observer) => dispatch.observe(observer),
     message: (sworm, name, tag) => findMessage(engine, sworm, name, tag),
     view: makeFindView(core),
     find: (text, sworm, limits) => findNames(directory, text, sworm, limits),
-    search: (sworm, text, from, { maxExamined, maxResults }) => {
-      const entries: Array<Entry> = []
-      let offset = from
-      for (const slot of directory.slots(sworm, from)) {
-        if (entries.length === maxResults || offset === from + maxExamined) return { entries, next: offset }
-        offset++
-        const { top } = slot
-        if (slot.name.includes(text) && top !== undefined && !directory.isGone(top.section)) {
-          entries.push(entryOf(slot, top))
+    search: (sworm, text, from, { maxExamined, maxResults }) =>
+      Effect.suspend(() => {
+        const entries: Array<Entry> = []
+        let next: number | undefined
+        const slots = function* (): Generator<NameSlot> {
+          let offset = from
+          for (const slot of directory.slots(sworm, from)) {
+            if (entries.length === maxResults || offset === from + maxExamined) return void (next = offset)
+            offset++
+            yield slot
+          }
         }
-      }
-      return { entries, next: undefined }
-    }
+        const examine = (slot: NameSlot): void => {
+          const top = slot.name.includes(text) ? slot.top : undefined
+          if (top !== undefined && !directory.isGone(top.section)) entries.push(entryOf(slot, top))
+        }
+        return Effect.map(inSlices(slots(), examine), () => ({ entries, next }))
+      })
   }
+}
+
+const processTotals = (census: ProcessCensus): ReadonlyArray<ProcessTotals> => {
+  const totals = new Map<string, ProcessTotals>()
+  const totalsOf = (sworm: string, type: string, status: ProcessTotals["status"]): ProcessTotals =>
+    totals.getOrInsert(JSON.stringify([sworm, type, status]), { sworm, type, status, count: 0, waiting: 0 })
+  for (const { byStatus, sworm, type } of census.counts()) {
+    for (const [status, count] of byStatus) totalsOf(sworm, type, statusOf({ status })).count += count
+  }
+  for (const process of census.noteworthy()) {
+    totalsOf(process.sworm, process.type.name, statusOf(process)).waiting += process.queued.length
+  }
+  return [...totals.values()]
 }

@@ -33,7 +33,7 @@ const STATUSES: Readonly<Record<LocalProcess["status"], Child["status"]>> = {
 }
 
 /** The status of a process on this node, as `which` returns it. */
-export const statusOf = ({ status }: LocalProcess): Child["status"] => STATUSES[status]
+export const statusOf = ({ status }: Pick<LocalProcess, "status">): Child["status"] => STATUSES[status]
 
 /** A node's report about one name. */
 type ProcessReport = ReplyOf<typeof Method.testimony>

@@ -65,6 +65,7 @@ const makeCluster = (fork: (effect: Effect.Effect<void>) => void = () => {}) => 
   const exchange: Exchange = {
     answer: (_, handler) => void (answer ??= handler),
     ask: (_node, _method, body) => answer!({ id: "caller", boot: 1, address: "" }, body),
+    abandon: () => {},
     countInFlight: () => 0
   }
   const listingOf = (storesNames: boolean): NameLister => {

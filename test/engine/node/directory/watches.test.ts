@@ -29,7 +29,9 @@ it.effect.each(cases)(
       const slot = new NameSlot("Things", "p")
       slot.set("1/a", stub<NameEntry>({ claim }))
       const names = {
-        slots: () => [slot],
+        sortedNames: { page: () => ["p"] },
+        readSlot: () => slot,
+        allWithAlias: () => [],
         resolve: () => slot,
         isStored: no,
         isGone: no,
