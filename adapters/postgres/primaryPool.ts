@@ -5,7 +5,7 @@
 import { Effect, RcRef, type Redacted, type Scope, Semaphore, Stream } from "effect"
 import { Reactivity } from "effect/reactivity"
 import { type SqlConnection, SqlError } from "effect/sql"
-import { admitSession, closingOnError, type Dialler, openPrimary } from "./dialling.ts"
+import { admitSession, closingOnError, openPrimary, type PrimaryDialler } from "./dialling.ts"
 import type { PgConfig } from "./driver.ts"
 import { probeSession, sessionOf } from "./driverInternals.ts"
 import { type PostgresError, sqlStateOf } from "./PostgresError.ts"
@@ -44,7 +44,7 @@ export const isTooManyConnections = (error: SqlError.SqlError): boolean =>
 
 /** Returns an effect that reserves a connection to the current primary. */
 export const makePrimaryPool = Effect.fnUntraced(function* (
-  dialler: Dialler,
+  dialler: PrimaryDialler,
   maxConnections: number
 ): Effect.fn.Return<SqlConnection.Acquirer, never, Scope.Scope> {
   const { current, pg } = dialler

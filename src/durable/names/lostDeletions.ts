@@ -7,7 +7,7 @@ import type { Core } from "../../node/core.ts"
 import type { TombstoneAge } from "../../node/ownClaims.ts"
 import { haveRegistrationsEnded, isTransactional } from "../../protocol/rules/lives.ts"
 import { backOff } from "../../util/time/backOff.ts"
-import { reportRestored } from "../commit/lostWrites.ts"
+import { reportRestored } from "../store/lostWriteReports.ts"
 import type { DurableNames } from "./durableNames.ts"
 import { UNREADABLE_RECORD } from "./storeAccess.ts"
 

@@ -5,6 +5,7 @@
  */
 import { Exit, Function, Schema, SchemaAST } from "effect"
 import type { AST } from "effect/SchemaAST"
+import { HASH_MAP_SCHEMA_ID, HASH_SET_SCHEMA_ID } from "../../util/effect/effectInternals.ts"
 import { Probe } from "../../util/effect/internalsProbe.ts"
 import type { PlainCodec } from "../hosted/hostedSworm.ts"
 import { mapParts, withChanges } from "./copyAst.ts"
@@ -16,12 +17,10 @@ const CARRIED_FIELD = new SchemaAST.PropertySignature(CARRIED, Schema.optionalKe
 
 const representationOf = ({ annotations }: AST): unknown => Object(annotations?.["representation"]).id
 
-const [HASH_SET, HASH_MAP] = ["effect/schema/HashSet", "effect/schema/HashMap"]
-
 /** Tests that hash sets and hash maps can be recognized in a schema. */
 export const hashCollectionsProbe: Probe = /* @__PURE__ */ new Probe(() =>
-  representationOf(Schema.HashSet(Schema.String).ast) === HASH_SET &&
-  representationOf(Schema.HashMap(Schema.String, Schema.String).ast) === HASH_MAP
+  representationOf(Schema.HashSet(Schema.String).ast) === HASH_SET_SCHEMA_ID &&
+  representationOf(Schema.HashMap(Schema.String, Schema.String).ast) === HASH_MAP_SCHEMA_ID
 )
 
 /**
@@ -29,8 +28,10 @@ export const hashCollectionsProbe: Probe = /* @__PURE__ */ new Probe(() =>
  * it would take part in their equality. The function is memoized, because a schema may refer to itself.
  */
 const carryingSchema = Function.memoize((ast: AST): AST => {
-  if (ast._tag === "Declaration" && (representationOf(ast) === HASH_SET || !hashCollectionsProbe.passes)) return ast
-  if (ast._tag === "Declaration" && representationOf(ast) === HASH_MAP) {
+  if (ast._tag === "Declaration" && (representationOf(ast) === HASH_SET_SCHEMA_ID || !hashCollectionsProbe.passes)) {
+    return ast
+  }
+  if (ast._tag === "Declaration" && representationOf(ast) === HASH_MAP_SCHEMA_ID) {
     const typeParameters = carryingInValue(ast.typeParameters)
     return withChanges(mapParts(ast, carryingInPairs) as typeof ast, { typeParameters })
   }

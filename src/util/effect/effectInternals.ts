@@ -288,6 +288,10 @@ export const clientMiddlewareOf = (
 /** The id in the annotations of `Schema.Redacted`, which no public function recognizes. `masking.ts` probes it. */
 export const REDACTED_SCHEMA_ID = "effect/schema/Redacted"
 
+/** The ids in the annotations of `Schema.HashSet` and `Schema.HashMap`. `carriedFields.ts` probes them. */
+export const HASH_SET_SCHEMA_ID = "effect/schema/HashSet"
+export const HASH_MAP_SCHEMA_ID = "effect/schema/HashMap"
+
 /** The span in which a fiber runs, without a look-up in its context. Effect documents this cache, so it has no probe. */
 export const spanOf = (fiber: AnyFiber): Tracer.AnySpan | undefined => fiber.cache.span
 
