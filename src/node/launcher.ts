@@ -50,6 +50,8 @@ export interface Adopted {
   readonly ended: () => void
   /** Called when this node has lost its lease in the external store, and with it the adopted name. */
   readonly leaseLost: () => void
+  /** Called when this node may no longer serve the name's sworm, since other nodes may be about to adopt the name. */
+  readonly cutOff: () => void
   /**
    * Called when other nodes considered this node dead, and have unregistered or reassigned the adopted name. `before`
    * is the claim that this node had until then.

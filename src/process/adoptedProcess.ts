@@ -39,12 +39,15 @@ const noop = (): void => {}
 /** The services that an adopted object needs from its node. The object has no restarts, timers, snapshots or moves. */
 type NodeServices = Pick<
   ProcessOwner,
-  "maxAnswerBytes" | "node" | "nowMs" | "onResponseRemembered" | "timings" | "wallMs" | "loadMonitor"
+  "awaitLease" | "maxAnswerBytes" | "node" | "nowMs" | "onResponseRemembered" | "timings" | "wallMs" | "loadMonitor"
 >
 
 const ownerOf = (
-  { maxAnswerBytes, node, nowMs, onResponseRemembered, timings, wallMs, loadMonitor }: NodeServices
+  { awaitLease, maxAnswerBytes, node, nowMs, onResponseRemembered, timings, wallMs, loadMonitor }: NodeServices,
+  mayHandle: () => boolean
 ): ProcessOwner => ({
+  guard: () => mayHandle,
+  awaitLease,
   loadMonitor,
   node,
   nowMs,
@@ -64,16 +67,20 @@ const ownerOf = (
   markUsed: noop
 })
 
-/** The process that runs the handlers of an adopted object. A handler that dies is only logged. */
+/**
+ * The process that runs the handlers of an adopted object. It begins a message only while `mayHandle` holds. A handler
+ * that dies is only logged.
+ */
 export class AdoptedProcess extends LocalProcess {
   constructor(
     owner: NodeServices,
     sworm: string,
     name: string,
-    adoptedHandlers: AdoptedHandlers
+    adoptedHandlers: AdoptedHandlers,
+    mayHandle: () => boolean
   ) {
     const type = typeOf(adoptedHandlers)
-    super(ownerOf(owner), hostedSwormOfType(sworm, type), type, name, {
+    super(ownerOf(owner, mayHandle), hostedSwormOfType(sworm, type), type, name, {
       type: type.name,
       args: {},
       restart: "temporary"

@@ -1,7 +1,8 @@
 /**
  * Adopted names are names for objects that already run, and that no supervisor has started. An adopted object may
  * handle messages. Its name is unregistered when its scope closes. If other nodes unregister the name earlier, because
- * this node seemed dead, the name is registered again.
+ * this node seemed dead, the name is registered again. Without a lease or a quorum, the object begins no message, and an
+ * adoption with `onLost` ends.
  *
  * A node has one adoption of a name at a time, and a claim for the adopted name only while it has that adoption. So an
  * adoption accepts only the registration that it waits for, and is unregistered by a local write, which needs neither a
@@ -116,14 +117,15 @@ class Adoption implements Adopted {
 
   constructor(parts: AdoptingParts, registration: Registration, options: ReplaceOptions, handlers?: AdoptedHandlers) {
     const { name, sworm } = this.#registration = registration
-    const { directory, stamps, wallMs } = parts.core.parts
+    const { directory, owner, processes, stamps, wallMs } = parts.core.parts
     // This adoption's timestamp must be later than that of the name's current holder, even if the holder's clock is
     // ahead.
     this.since = Math.max(stamps.next(wallMs()), (directory.view(sworm, name).claims[0]?.claim.continuity ?? 0) + 1)
     this.options = options
     this.#parts = parts
     this.#key = keyOf(sworm, name)
-    this.#process = handlers && new AdoptedProcess(parts.core.parts.owner.part, sworm, name, handlers)
+    const mayHandle = (): boolean => parts.core.quorum.mayServeAdoption(processes.hosted(sworm))
+    this.#process = handlers && new AdoptedProcess(owner.part, sworm, name, handlers, mayHandle)
   }
 
   get ref(): ProcessRef {
@@ -256,6 +258,11 @@ class Adoption implements Adopted {
 
   leaseLost(): void {
     if (this.#status === "holding") this.#lostClaim = this.#claim
+    this.cutOff()
+  }
+
+  cutOff(): void {
+    if (this.#status === "holding" && this.options.onLost !== undefined) this.#parts.core.parts.fork(this.end())
   }
 
   lost(lostClaim?: Claim): void {

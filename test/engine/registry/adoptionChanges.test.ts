@@ -152,11 +152,11 @@ it("`onLost` runs after an `unregister`, and is limited in time only once its sc
 })
 
 it.each(["gossip", "strict"] as const)(
-  "a node that was cut off restores its adoptions, except the replaced ones that have an `onLost` (%s)",
+  "a node that was cut off ends its adoptions that have an `onLost`, and restores the others unless they are taken (%s)",
   async (backend) => {
     const { cluster, lost, socket } = await open(backend, ["a", "b", "c"])
-    for (const name of ["kept", "replaced", "taken"]) await cluster.get("a", socket(name, name).open)
-    await cluster.get("a", socketOf("silent", "silent").open)
+    for (const name of ["ended", "replaced"]) await cluster.get("a", socket(name, name).open)
+    for (const name of ["kept", "silent", "taken"]) await cluster.get("a", socketOf(name, name).open)
     await cluster.get("a", (devices) => Effect.andThen(devices.join("online", "kept"), devices.setMetadata("kept", 7)))
     cluster.world.stores.change({ away: "refusing" }, { node: "a" })
     cluster.world.network.partition(["a"], ["b", "c"])
@@ -170,7 +170,7 @@ it.each(["gossip", "strict"] as const)(
     await cluster.heal()
     await cluster.until("all is settled", () => lost.length === 2 && cluster.names("b").length === 3)
     await cluster.until("all agree", () => cluster.isAgreed())
-    expect(lost.sort()).toEqual(["replaced", "taken"])
+    expect(lost.sort()).toEqual(["ended", "replaced"])
     const answers = await cluster.get(
       "b",
       (devices) => Effect.forEach(cluster.names("b"), (name) => who(name)(devices))

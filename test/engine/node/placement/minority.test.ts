@@ -43,7 +43,7 @@ describe("the minority side of a partition, with many processes,", () => {
         }
       }
       const quorum = new Quorum(parts as unknown as QuorumParts)
-      const core = { parts, quorum } as unknown as Core
+      const core = { parts, quorum, adopted: new Map() } as unknown as Core
       const exits = {
         exitWhenFree: ({ name }: { readonly name: string }) => close(name)
       } as unknown as Exits

@@ -73,7 +73,7 @@ describe("a quorum", () => {
         const error = yield* Effect.flip(Effect.scoped(a.things.adopt(name)))
         assert.strictEqual(error._tag, "NameTaken", name)
       }
-      yield* Effect.scoped(a.things.adopt("free"))
+      assert.include((yield* Effect.flip(Effect.scoped(a.things.adopt("free")))).message, "has no quorum")
       yield* add("c")
       assert.strictEqual(yield* a.things.client(Thing, "other", { timeout: "20 seconds" }).Get(), 1)
       assert.strictEqual(Option.getOrThrow(yield* a.things.running().whereis("other")).name, "one@a")
