@@ -15,7 +15,7 @@ export const contents: Readonly<Record<string, ReadonlyArray<string>>> = {
   "Core": core,
   "Backends": ["backends", "gossip", "postgres", "custom-backend"],
   "Durable data": ["state", "migrations", "collections", "projections", "sends", "workflows", "recipes"],
-  "Web": ["browsers", "logins", "frameworks", "rooms", "yjs"],
+  "Web": ["browsers", "logins", "frameworks", "rooms", "yjs", "devices"],
   "Operate": ["deploy", "upgrading", "security", "operate", "backups", "troubleshooting"],
   "Reference": [
     "guarantees",

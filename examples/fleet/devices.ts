@@ -2,18 +2,24 @@
 import { readFileSync } from "node:fs"
 import { setTimeout as sleep } from "node:timers/promises"
 import type { Downlink, Uplink } from "./gateway.ts"
-import type { Reading } from "./model.ts"
+import { nameOf, type Reading, tenantOf } from "./model.ts"
 
 const file = new URL("../../node_modules/vega-datasets/data/seattle-weather-hourly-normals.csv", import.meta.url)
 const degrees = readFileSync(file, "utf8").trim().split("\n").slice(1).map((line) => Number(line.split(",")[2]))
 
-export const SITES: ReadonlyArray<string> = ["oslo", "bergen", "tromso", "bodo", "alta"]
+export const SITES: ReadonlyArray<string> = ["south/oslo", "south/bergen", "north/tromso", "north/bodo", "north/alta"]
+
+const HEARTBEAT_MS = 30_000
 
 export class Device {
-  readonly id: string
+  readonly name: string
+  /** The path of its routes. */
+  readonly path: string
   readonly site: string
   readonly battery: number
   firmware = 1
+  /** Its share of the site's budget. */
+  readingsPerHour = 0
   /** The readings that the fleet has acknowledged. */
   readonly readings: Array<typeof Reading.Type> = []
   /** The actions that it has executed, by the id of their command. */
@@ -26,8 +32,9 @@ export class Device {
 
   constructor(serial: number) {
     this.#serial = serial
-    this.id = `device-${serial}`
     this.site = SITES[serial % SITES.length]!
+    this.name = nameOf(tenantOf(this.site), `device-${serial}`)
+    this.path = `/${tenantOf(this.site)}/devices/device-${serial}`
     this.battery = serial * 37 % 101
   }
 
@@ -35,11 +42,13 @@ export class Device {
   async connect(gateways: ReadonlyArray<string>, retryMs = 1000): Promise<void> {
     for (let attempt = this.#serial; this.#isOn; attempt++) {
       const socket = this.#socket = new WebSocket(
-        `ws://${gateways[attempt % gateways.length]}/devices/${this.id}/socket`
+        `ws://${gateways[attempt % gateways.length]}${this.path}/socket`
       )
       socket.onopen = () => this.#pending && this.#send({ reading: this.#pending.reading })
       socket.onmessage = ({ data }) => this.#receive(JSON.parse(data))
+      const heartbeat = setInterval(() => this.#send("heartbeat"), HEARTBEAT_MS)
       await new Promise((resolve) => socket.onclose = socket.onerror = resolve)
+      clearInterval(heartbeat)
       await sleep(Math.random() * retryMs)
     }
   }
@@ -65,11 +74,12 @@ export class Device {
   }
 
   #receive(message: Downlink): void {
-    if ("stored" in message) return this.#pending?.onStored()
-    this.firmware = message.desiredFirmware
-    for (const { action, id } of message.commands) {
-      this.actions.set(id, action)
-      this.#send({ done: id })
+    if ("stored" in message) this.#pending?.onStored()
+    else if ("readingsPerHour" in message) this.readingsPerHour = message.readingsPerHour
+    else if ("desiredFirmware" in message) this.firmware = message.desiredFirmware
+    else {
+      this.actions.set(message.id, message.action)
+      this.#send({ done: message.id, result: `${this.name} did ${message.action}` })
     }
   }
 }

@@ -2,34 +2,64 @@
 import { Deferred, Effect, Schema, Stream } from "effect"
 import { HttpServerRequest } from "effect/http"
 import { Socket } from "effect/socket"
-import { Connections, type Orders, orders, Reading, Twin, Twins } from "./model.ts"
+import {
+  type Command,
+  Connection,
+  Connections,
+  type Orders,
+  orders,
+  Reading,
+  share,
+  Sites,
+  Twin,
+  Twins
+} from "./model.ts"
 
-const Uplink = Schema.Union([Schema.Struct({ reading: Reading }), Schema.Struct({ done: Schema.String })])
+const Uplink = Schema.Union([
+  Schema.Struct({ reading: Reading }),
+  Schema.Struct({ done: Schema.String, result: Schema.String }),
+  Schema.Literal("heartbeat")
+])
 export type Uplink = typeof Uplink.Type
-export type Downlink = { readonly stored: number } | typeof Orders.Type
+export type Downlink =
+  | { readonly stored: number }
+  | { readonly readingsPerHour: number }
+  | typeof Command.Type
+  | typeof Orders.Type
 
 const decode = Schema.decodeEffect(Schema.fromJsonString(Uplink))
 
-export const serveDevice = Effect.fnUntraced(function* (id: string) {
+export const serveDevice = Effect.fnUntraced(function* (name: string) {
   const socket = yield* (yield* HttpServerRequest.HttpServerRequest).upgrade
-  const [connections, twins] = yield* Effect.all([Connections, Twins])
+  const [connections, sites, twins] = yield* Effect.all([Connections, Sites, Twins])
+  const twin = twins.client(Twin, name)
+  const site = yield* twin.Connected() // fails for an unknown device, before the handshake
   const [read, writer] = yield* Effect.all([Socket.readerString(socket), socket.writer])
   const send = (message: Downlink) => writer.write(JSON.stringify(message))
 
+  let open: { readonly id: string; readonly reply: Deferred.Deferred<string> } | undefined
+  const Ask = Effect.fnUntraced(function* (command: typeof Command.Type) {
+    const { reply } = open = { id: command.id, reply: yield* Deferred.make<string>() }
+    yield* Effect.orDie(send(command))
+    return yield* Deferred.await(reply)
+  })
   const receive = Effect.fnUntraced(function* (text: string) {
     const message = yield* decode(text)
-    if ("done" in message) return yield* twins.client(Twin, id).Done({ id: message.done })
-    yield* twins.client(Twin, id).Report(message.reading)
-    yield* send({ stored: message.reading.at })
+    if (message === "heartbeat") return
+    if ("reading" in message) yield* Effect.andThen(twin.Report(message.reading), send({ stored: message.reading.at }))
+    else if (message.done === open?.id) yield* Deferred.succeed(open.reply, message.result)
   })
 
-  // a device often reconnects before its previous node has noticed that the socket is dead
-  const replaced = yield* Deferred.make<void>()
-  yield* connections.adopt(id, { replace: true, onLost: Deferred.succeed(replaced, undefined) })
+  // A device often reconnects before its previous node has noticed that the socket is dead.
+  const lost = yield* Deferred.make<void>()
+  yield* connections.adopt(name, Connection, { Ask }, { replace: true, onLost: Deferred.succeed(lost, undefined) })
 
+  const frames = Stream.fromIterableEffectRepeat(Effect.timeout(read, "2 minutes")) // ends a silent socket
   yield* Effect.raceAllFirst([
-    Effect.forever(Effect.flatMap(read, Effect.forEach(receive))),
-    Stream.runForEach(twins.follow(orders, id), send), // a view shows only what is stored
-    Deferred.await(replaced)
+    // A reading waits for the twin, which may be waiting for the reply behind it.
+    Stream.runDrain(Stream.mapEffect(frames, receive, { concurrency: 8, unordered: true })),
+    Stream.runForEach(twins.follow(orders, name), send), // a view shows only what is stored
+    Stream.runForEach(sites.follow(share, site), (readingsPerHour) => send({ readingsPerHour })),
+    Deferred.await(lost)
   ])
 }, Effect.scoped)

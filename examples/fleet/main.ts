@@ -10,9 +10,9 @@ import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { Index } from "@sworm/sworm"
 import * as Setup from "@sworm/sworm/setup"
-import { serve } from "./app.ts"
+import { provision, serve } from "./app.ts"
 import { Device, recount, SITES } from "./devices.ts"
-import { byFirmware, Twin, Twins } from "./model.ts"
+import { BUDGET, byFirmware, Twin, Twins } from "./model.ts"
 import { Rollout } from "./rollout.ts"
 import { overviewOf } from "./site.ts"
 
@@ -27,21 +27,20 @@ const story = Effect.gen(function* () {
   const twins = yield* Twins
   const gateway = new URL(HttpServer.formatAddress((yield* HttpServer.HttpServer).address)).host
   for (const device of devices) {
-    yield* twins.register(device.id, Twin, { site: device.site })
+    yield* provision(device.name, device.site.split("/")[1]!)
     void device.connect([gateway])
     yield* Effect.addFinalizer(() => Effect.sync(() => device.switchOff()))
   }
 
   for (let hour = 0; hour < 10; hour++) yield* anHourPasses
-  const oslo = yield* overviewOf("oslo")
+  const oslo = yield* overviewOf(first.site)
   console.log(`Oslo has ${oslo.online} of ${oslo.devices} devices online. Low battery: ${oslo.lowBattery.join(", ")}.`)
 
-  const twin = twins.client(Twin, first.id)
+  const twin = twins.client(Twin, first.name)
   console.log(
-    `The last six hours of ${first.id}: ${(yield* twin.History()).map(({ tenths }) => tenths / 10).join(" ")}`
+    `The last six hours of ${first.name}: ${(yield* twin.History()).map(({ tenths }) => tenths / 10).join(" ")}`
   )
-  yield* twin.Command({ id: "find-it", action: "blink" })
-  console.log(`It is told to ${yield* waitFor(Effect.sync(() => first.actions.get("find-it")), Boolean)}.`)
+  console.log(`The reply to a command: ${yield* twin.Command({ id: "find-it", action: "blink" })}.`)
 
   yield* Rollout.execute({ firmware: 2 }, { discard: true })
   const outdated = Index.count(Twins, byFirmware, { before: 2 })
@@ -49,8 +48,15 @@ const story = Effect.gen(function* () {
   yield* Rollout.execute({ firmware: 2 }) // the same key, so this waits for the running rollout
   console.log(`Firmware 2 has reached ${yield* Index.count(Twins, byFirmware, { prefix: [2] })} devices.`)
 
-  yield* twins.unregister(first.id)
-  console.log(`Without ${first.id}, Oslo has ${(yield* overviewOf("oslo")).devices} devices.`)
+  yield* twins.unregister(first.name)
+  console.log(`Without ${first.name}, Oslo has ${(yield* overviewOf(first.site)).devices} devices.`)
+
+  const neighbour = devices[SITES.length]!
+  yield* waitFor(
+    Effect.sync(() => neighbour.readingsPerHour),
+    (share) => share === Math.floor(BUDGET / (oslo.devices - 1))
+  )
+  console.log(`Each of them may now send ${neighbour.readingsPerHour} readings an hour.`)
 
   for (const site of SITES) {
     yield* waitFor(overviewOf(site), ({ totals }) => Equal.equals(totals, recount(devices, site)))

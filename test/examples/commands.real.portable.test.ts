@@ -49,11 +49,12 @@ const stories: Readonly<Record<string, ReadonlyArray<string>>> = {
     "After the erasure: 0 conversations."
   ],
   fleet: [
-    "Oslo has 10 of 10 devices online. Low battery: device-0, device-25.",
-    "The last six hours of device-0: 4.5 4 3.7 3.7 3.7 3.7 3.8",
-    "It is told to blink.",
+    "Oslo has 10 of 10 devices online. Low battery: south/device-0, south/device-25.",
+    "The last six hours of south/device-0: 4.5 4 3.7 3.7 3.7 3.7 3.8",
+    "The reply to a command: south/device-0 did blink.",
     "Firmware 2 has reached 50 devices.",
-    "Without device-0, Oslo has 9 devices.",
+    "Without south/device-0, Oslo has 9 devices.",
+    "Each of them may now send 666 readings an hour.",
     "The totals of all sites equal what the devices have counted."
   ],
   workflow: [

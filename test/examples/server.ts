@@ -63,6 +63,10 @@ export class Server {
     })
   }
 
+  get pid(): number {
+    return this.#child.pid!
+  }
+
   async says(what: RegExp): Promise<RegExpExecArray> {
     await until(String(what), () => what.test(this.output) || this.hasEnded, () => this.output)
     const found = what.exec(this.output)
