@@ -9,10 +9,11 @@ import { inspectedMembership, nodeInternalsOf } from "../../src/services/inspect
 import { clusterHealthOf } from "./clusterHealth.ts"
 import { makeDiagnosis } from "./diagnosis.ts"
 import { mergeEvents, pageOf } from "./eventHistory.ts"
+import { nodesWithGaps } from "./memberChanges.ts"
 import { messagesOf } from "./messageTimes.ts"
 import { MetricsRefresh } from "./metrics.ts"
 import { ChartCache, emptySeries } from "./overview.ts"
-import type { OverviewResponse } from "./responses.ts"
+import type { MessagesResponse, OverviewResponse } from "./responses.ts"
 import { CountParameter, json, ShortText, withQuery } from "./routes.ts"
 
 const RESPONSE_TTL = "1 second"
@@ -79,6 +80,7 @@ export const dashboardRoutes = Layer.effectDiscard(Effect.gen(function* () {
         nowMs: yield* Clock.currentTimeMillis,
         health: clusterHealthOf(findings),
         cluster: charts.cluster,
+        partial: nodesWithGaps(nodes, charts.fromMs),
         nodes: members.filter(({ id, status }) => status !== "left" && !replacedNodes.has(id)).map((member) => {
           const { cordoned, id, status } = member
           const series = charts.nodes.get(id)
@@ -94,15 +96,21 @@ export const dashboardRoutes = Layer.effectDiscard(Effect.gen(function* () {
       }
     })
   yield* add("GET", "/overview", cachedByMinutes(buildOverview))
-  yield* add(
-    "GET",
-    "/messages",
-    cachedByMinutes((minutes) =>
-      Effect.map(clusterMeasurements.messages(minutes), (nodes) => messagesOf(nodes, minutes))
-    )
-  )
 
-  const events = yield* Effect.cachedWithTTL(Effect.map(clusterMeasurements.nodes, mergeEvents), EVENTS_TTL)
+  const buildMessages = Effect.fnUntraced(function* (minutes: number): Effect.fn.Return<MessagesResponse> {
+    const [nodes, calls] = yield* Effect.all([clusterMeasurements.nodes, clusterMeasurements.messages(minutes)], {
+      concurrency: "unbounded"
+    })
+    const response = messagesOf(calls, minutes)
+    const sinceMs = (yield* Clock.currentTimeMillis) - minutes * 60_000
+    return { ...response, partial: [...new Set([...nodesWithGaps(nodes, sinceMs), ...response.silent])] }
+  })
+  yield* add("GET", "/messages", cachedByMinutes(buildMessages))
+
+  const events = yield* Effect.cachedWithTTL(
+    Effect.map(clusterMeasurements.nodes, (nodes) => ({ all: mergeEvents(nodes), partial: nodesWithGaps(nodes) })),
+    EVENTS_TTL
+  )
   yield* add(
     "GET",
     "/happened",
@@ -113,12 +121,14 @@ export const dashboardRoutes = Layer.effectDiscard(Effect.gen(function* () {
         limit: Schema.optionalKey(CountParameter)
       }),
       ({ before = Infinity, kinds = "", limit = 100 }) =>
-        Effect.map(events, (allEvents) =>
-          json(pageOf(allEvents, {
+        Effect.map(events, ({ all, partial }) => {
+          const page = pageOf(all, {
             kinds: kinds === "" ? undefined : new Set(kinds.split(",")),
             before,
             limit: Math.min(Math.max(1, limit), MAX_EVENTS)
-          })))
+          })
+          return json({ ...page, partial })
+        })
     )
   )
 }))

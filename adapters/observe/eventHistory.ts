@@ -9,35 +9,39 @@ const DUPLICATE_WINDOW_MS = 60_000
 const describeEvent = (node: string, event: LoggedEvent): HistoryEventGroup => {
   const { atMs, count, kind, names, sworm, untilMs } = event
   const subject = sworm === "" ? { node: event.node } : { node, sworm }
-  return { atMs, untilMs, kind, level: wordingOfEvent(kind).level, count, text: textOf(event), names, ...subject }
+  return { atMs, untilMs, kind, level: wordingOfEvent(kind).level, count, text: textOf(event, node), names, ...subject }
 }
 
-/** Caches the described events of each node until that node has new events. */
-const descriptionCache = new WeakMap<ReadonlyArray<LoggedEvent>, ReadonlyArray<HistoryEventGroup>>()
+/** Caches the description of each event. An event that changes is replaced, or gets a new version. */
+const descriptions = new WeakMap<LoggedEvent, readonly [version: number, HistoryEventGroup]>()
 
-const describeEvents = ({ events, node }: NodeRecord): ReadonlyArray<HistoryEventGroup> => {
-  let descriptions = descriptionCache.get(events)
-  if (descriptions === undefined) {
-    descriptionCache.set(
-      events,
-      descriptions = events.map((event) => describeEvent(node, event))
-    )
-  }
-  return descriptions
+const cachedDescription = (node: string, event: LoggedEvent): HistoryEventGroup => {
+  const [version, cached] = descriptions.get(event) ?? []
+  if (cached !== undefined && version === event.version) return cached
+  const description = describeEvent(node, event)
+  descriptions.set(event, [event.version, description])
+  return description
 }
 
-/** Merges the events of all nodes, the newest first. */
-export const mergeEvents = (nodes: ReadonlyArray<NodeRecord>): ReadonlyArray<HistoryEventGroup> => {
-  const reportTimes = new Map<string, number>()
-  const isFirstReport = ({ atMs, kind, node, sworm }: HistoryEventGroup): boolean => {
-    if (sworm !== undefined) return true
-    const key = `${kind} ${node}`
-    const previousMs = reportTimes.get(key)
-    if (previousMs !== undefined && Math.abs(previousMs - atMs) < DUPLICATE_WINDOW_MS) return false
-    reportTimes.set(key, atMs)
+/** Returns a filter that passes only the first report of each event about a member. */
+export const firstReportFilter = (): (event: LoggedEvent) => boolean => {
+  const reportTimes = new Map<string, Array<number>>()
+  return ({ atMs, boot, kind, node, sworm }) => {
+    if (sworm !== "") return true
+    const key = `${kind} ${boot} ${node}`
+    const earlierTimes = reportTimes.get(key) ?? []
+    if (earlierTimes.some((earlierMs) => Math.abs(earlierMs - atMs) < DUPLICATE_WINDOW_MS)) return false
+    reportTimes.set(key, [...earlierTimes, atMs])
     return true
   }
-  return nodes.flatMap((node) => describeEvents(node).filter(isFirstReport)).sort((a, b) => b.untilMs - a.untilMs)
+}
+
+/** Merges the events of all nodes, the newest first. A quick restart is a death and a join in the same millisecond. */
+export const mergeEvents = (nodes: ReadonlyArray<NodeRecord>): ReadonlyArray<HistoryEventGroup> => {
+  const isFirstReport = firstReportFilter()
+  return nodes.flatMap(({ events, node }) => events.filter(isFirstReport).map((event) => ({ node, event })))
+    .sort(({ event: a }, { event: b }) => b.untilMs - a.untilMs || b.boot - a.boot)
+    .map(({ event, node }) => cachedDescription(node, event))
 }
 
 export interface EventHistoryQuery {
@@ -50,7 +54,7 @@ export interface EventHistoryQuery {
 export const pageOf = (
   allEvents: ReadonlyArray<HistoryEventGroup>,
   { before, kinds, limit }: EventHistoryQuery
-): EventHistoryResponse => {
+): Omit<EventHistoryResponse, "partial"> => {
   const events: Array<HistoryEventGroup> = []
   for (const event of allEvents) {
     if (event.untilMs >= before || kinds?.has(event.kind) === false) continue

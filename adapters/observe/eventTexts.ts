@@ -29,6 +29,11 @@ const wordingByEventKind: Readonly<Record<string, EventWording>> = {
     plural: "crashed too often and were given up"
   },
   StateLost: { level: "error", singular: "lost its state", plural: "lost their states" },
+  StateGone: {
+    level: "warning",
+    singular: "started again, and its state is gone",
+    plural: "started again, and their states are gone"
+  },
   StateUnreachable: { level: "error", singular: "can't reach its state", plural: "can't reach their states" },
   StateDropped: { level: "warning", singular: "dropped a state", plural: "dropped states" },
   CastDropped: { level: "warning", singular: "missed a cast", plural: "missed casts" },
@@ -74,8 +79,8 @@ interface DescribedEvent {
 export const wordingOfEvent = (kind: string): EventWording =>
   wordingByEventKind[kind] ?? { level: "info", singular: `reported "${kind}"` }
 
-/** Returns the sentence that describes an event, such as `"a" of "counters" crashed, 3 times`. */
-export const textOf = ({ count, detail, kind, names, node, sworm }: DescribedEvent): string => {
+/** Returns the sentence for an event that `reporter` has logged, such as `"a" of "counters" crashed, 3 times`. */
+export const textOf = ({ count, detail, kind, names, node, sworm }: DescribedEvent, reporter: string): string => {
   const { plural, singular } = wordingOfEvent(kind)
   const isSingular = names.length < 2 && (count === 1 || names.length === 1)
   const subject = sworm === ""
@@ -84,7 +89,7 @@ export const textOf = ({ count, detail, kind, names, node, sworm }: DescribedEve
     ? `"${names[0]}" of "${sworm}"`
     : `${count} processes of "${sworm}"`
   const predicate = isSingular || sworm === "" ? singular : plural ?? singular
-  const destination = kind === "Moved" ? ` to "${node}"` : ""
+  const route = kind === "Moved" ? ` from "${reporter}" to "${node}"` : ""
   const repetitions = isSingular && count > 1 ? `, ${count} times` : ""
-  return `${subject} ${predicate}${destination}${repetitions}${detail === "" ? "" : `: ${detail}`}`
+  return `${subject} ${predicate}${route}${repetitions}${detail === "" ? "" : `: ${detail}`}`
 }

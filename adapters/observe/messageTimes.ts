@@ -35,7 +35,7 @@ interface NodeMessageRecord {
 }
 
 /** Builds the response of `/messages`, in which the messages with the most total time come first. */
-export const messagesOf = (nodes: ReadonlyArray<NodeMessages>, minutes: number): MessagesResponse => {
+export const messagesOf = (nodes: ReadonlyArray<NodeMessages>, minutes: number): Omit<MessagesResponse, "partial"> => {
   const byMessage = new Map<string, Array<NodeMessageRecord>>()
   for (const { messages = [], node } of nodes) {
     for (const recordedTimes of messages) {

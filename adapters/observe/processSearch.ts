@@ -12,6 +12,8 @@ const MAX_EXAMINED_NAMES = 200_000
 const Query = Schema.Struct({
   text: Schema.optionalKey(ShortText),
   sworm: Schema.optionalKey(ShortText),
+  node: Schema.optionalKey(ShortText),
+  after: Schema.optionalKey(Schema.fromJsonString(Schema.Tuple([Schema.Int, Schema.String, Schema.String]))),
   limit: Schema.optionalKey(CountParameter)
 })
 
@@ -22,14 +24,15 @@ export const findRoutes = Layer.effectDiscard(Effect.gen(function* () {
   yield* add(
     "GET",
     "/find",
-    withQuery(Query, ({ limit = 100, sworm, text = "" }) => {
+    withQuery(Query, ({ limit = 100, text = "", ...query }) => {
       if (nodeInternals === undefined) {
         return Effect.succeed(errorResponse("this backend does not support searching", 501))
       }
       const limits = { maxResults: Math.min(Math.max(1, limit), MAX_RESULTS), maxExamined: MAX_EXAMINED_NAMES }
-      return Effect.map(nodeInternals.find(text, sworm, limits), ({ names, ...searchSummary }) => {
+      return Effect.map(nodeInternals.find({ ...query, text }, limits), ({ names, next, ...searchSummary }) => {
         const response: FindResponse = {
           ...searchSummary,
+          next: next && JSON.stringify(next),
           names: names.map(({ ref: { name, node, sworm }, type }) => ({ sworm, name, node, type }))
         }
         return json(response)

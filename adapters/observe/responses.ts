@@ -45,6 +45,8 @@ export interface FindResponse {
   readonly matches: number
   /** Whether only a part of the names was searched. */
   readonly isPartial: boolean
+  /** The value of `after` that requests the next page. It is absent on the last page. */
+  readonly next?: string | undefined
 }
 
 export interface StoredResponse {
@@ -149,6 +151,8 @@ export interface OverviewResponse {
   readonly nowMs: number
   readonly health: ClusterHealth
   readonly cluster: Series
+  /** The nodes whose measurements may be missing, because they don't respond, or have stopped in this period. */
+  readonly partial: ReadonlyArray<string>
   readonly nodes: ReadonlyArray<OverviewNode>
 }
 
@@ -168,6 +172,8 @@ export interface MessagesResponse {
   readonly minutes: number
   /** The nodes whose calls are not included, because those nodes don't respond. */
   readonly silent: ReadonlyArray<string>
+  /** Those nodes, and the nodes whose calls are missing because they have stopped in this period. */
+  readonly partial: ReadonlyArray<string>
   /** The messages, sorted by their total time in descending order. */
   readonly messages: ReadonlyArray<
     MessageTimes & {
@@ -198,6 +204,8 @@ export interface HistoryEventGroup {
 export interface EventHistoryResponse {
   /** The events, newest first. */
   readonly events: ReadonlyArray<HistoryEventGroup>
+  /** The nodes whose events may be missing, because they don't respond, or have stopped in the last day. */
+  readonly partial: ReadonlyArray<string>
   /** The value of `before` that requests the next page. It is absent on the last page. */
   readonly next?: number | undefined
 }

@@ -53,20 +53,31 @@ export const reportLoss = ({ reports }: Core, { backup, isDeliberate, ref, why }
   reports.emit({ _tag, ref, detail }, undefined, mayLog)
 }
 
+interface BackupKeeper {
+  backupOf(process: LocalProcess, packed?: PackedState, survivor?: Survivor): Backup
+}
+
+const backupAtFailure = (keeper: BackupKeeper, process: LocalProcess, survivor: Survivor): Backup =>
+  keeper.backupOf(process, process.snapshots && finalImage(process), survivor)
+
+/** Whether a crash would erase the state of a process, or its latest changes. A temporary process ends at a crash. */
+export const crashErasesState = (keeper: BackupKeeper, process: LocalProcess): boolean =>
+  backupAtFailure(keeper, process, process.spec.restart === "temporary" ? "nothing" : "process") !== "complete"
+
 /**
  * Reports what a process is about to lose by a restart or a failure. The initial state is no loss, since `init` creates
  * it again.
  */
 export const reportFailure = (
   core: Core,
-  keeper: { backupOf(process: LocalProcess, packed?: PackedState, survivor?: Survivor): Backup },
+  keeper: BackupKeeper,
   process: LocalProcess,
   why: string,
   survivor: Survivor = "process"
 ): void => {
-  const { handlers, hosted, image, ref, snapshots, status } = process
+  const { handlers, hosted, image, ref, status } = process
   if (status === "closed" || image.isInitial(handlers.settledState)) return
-  const backup = keeper.backupOf(process, snapshots && finalImage(process), survivor)
+  const backup = backupAtFailure(keeper, process, survivor)
   // A sworm with `durable: false` has declared that a restart may lose its states.
   reportLoss(core, { ref, why, backup }, hosted.durable !== false)
 }

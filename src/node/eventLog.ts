@@ -1,13 +1,13 @@
 /**
  * The recent events of a node, for the dashboard. Similar events in close succession share one entry with a count.
- * Important events have their own buffer, so routine events can't evict them. Events are shown for a day, and the log
- * takes at most 1.5 MB.
+ * Important events and changes of members have their own buffers, so routine events can't evict them. Events are shown
+ * for a day, and the log takes at most 1.5 MB.
  */
 import type { SentRecord } from "../messaging/requests/messages/reports.ts"
-import type { MemberRecord } from "../protocol/rules/members.ts"
+import { isGone, type MemberRecord } from "../protocol/rules/members.ts"
 import { Signal } from "../util/concurrency/signal.ts"
 
-/** The capacity of the buffer of important events, and of the buffer of routine events. */
+/** The capacity of each buffer. */
 const MAX_ENTRIES = 300
 const MAX_NAMES = 3
 /** Longer names are omitted, and longer details are truncated. */
@@ -34,11 +34,18 @@ const IMPORTANT_KINDS: ReadonlySet<string> = new Set([
   "AliasLost",
   "LeaseLost",
   "Conflict",
-  "NodeDied"
+  "StateGone"
 ])
 
+/** The kinds of events with which a member arrives or goes. */
+export const MEMBER_CHANGES: ReadonlySet<string> = new Set(["NodeJoined", "NodeLeft", "NodeDied"])
+
 /** Whether an event is routine, and therefore belongs in the buffer of unimportant events. */
-export const isRoutine = ({ kind }: Pick<LoggedEvent, "kind">): boolean => !IMPORTANT_KINDS.has(kind)
+export const isRoutine = ({ kind }: Pick<LoggedEvent, "kind">): boolean =>
+  !IMPORTANT_KINDS.has(kind) && !MEMBER_CHANGES.has(kind)
+
+const keyOf = ({ boot, kind, node, sworm }: Pick<LoggedEvent, "boot" | "kind" | "node" | "sworm">): string =>
+  `${kind}\n${node}\n${boot}\n${sworm}`
 
 const isWithinGroupingWindow = ({ atMs }: LogEntry, nowMs: number): boolean =>
   Math.abs(nowMs - atMs) < GROUPING_WINDOW_MS
@@ -49,8 +56,9 @@ export class EventLog {
   readonly activity: Signal = new Signal()
   readonly #wallMs: () => number
   readonly #importantEntries: Array<LogEntry> = []
+  readonly #memberEntries: Array<LogEntry> = []
   readonly #routineEntries: Array<LogEntry> = []
-  /** The latest entry for each kind, node and sworm, to which further similar events are added. */
+  /** The latest entry for each kind, node, boot and sworm, to which further similar events are added. */
   readonly #latestEntries = new Map<string, LogEntry>()
   #lastEntry: LogEntry | undefined
   #version = 0
@@ -61,42 +69,62 @@ export class EventLog {
   }
 
   add(kind: string, sworm: string, name: string, node = "", detail = "", nowMs: number = this.#wallMs()): void {
-    this.activity.emit()
-    const entry = this.#entryFor(kind, sworm, node, nowMs)
-    entry.version = ++this.#version
-    entry.untilMs = nowMs
-    entry.count++
+    const entry = this.#count(kind, sworm, node, 0, nowMs)
     if (entry.detail === "") entry.detail = detail.slice(0, MAX_CHARACTERS)
     if (name === "" || entry.names.length === MAX_NAMES || name.length > MAX_CHARACTERS) return
     if (!entry.names.includes(name)) entry.names.push(name)
   }
 
-  #entryFor(kind: string, sworm: string, node: string, nowMs: number): LogEntry {
+  #count(kind: string, sworm: string, node: string, boot: number, nowMs: number): LogEntry {
+    this.activity.emit()
+    const entry = this.#entryFor(kind, sworm, node, boot, nowMs)
+    entry.version = ++this.#version
+    entry.untilMs = nowMs
+    entry.count++
+    return entry
+  }
+
+  #entryFor(kind: string, sworm: string, node: string, boot: number, nowMs: number): LogEntry {
     const last = this.#lastEntry
-    if (last?.kind === kind && last.sworm === sworm && last.node === node && isWithinGroupingWindow(last, nowMs)) {
-      return last
-    }
-    const key = `${kind}\n${node}\n${sworm}`
+    const isSimilar = last?.kind === kind && last.sworm === sworm && last.node === node && last.boot === boot
+    if (isSimilar && isWithinGroupingWindow(last, nowMs)) return last
+    const key = keyOf({ kind, sworm, node, boot })
     let entry = this.#latestEntries.get(key)
     if (entry === undefined || !isWithinGroupingWindow(entry, nowMs)) {
       const id = this.#nextId++
-      entry = { id, version: 0, kind, atMs: nowMs, untilMs: nowMs, count: 0, sworm, node, names: [], detail: "" }
+      const times = { atMs: nowMs, untilMs: nowMs }
+      entry = { id, version: 0, kind, ...times, count: 0, sworm, node, boot, names: [], detail: "" }
       this.#latestEntries.set(key, entry)
-      this.#push(isRoutine(entry) ? this.#routineEntries : this.#importantEntries, entry)
+      this.#push(entry)
     }
     return this.#lastEntry = entry
   }
 
-  #push(entries: Array<LogEntry>, entry: LogEntry): void {
+  #push(entry: LogEntry): void {
+    const entries = isRoutine(entry)
+      ? this.#routineEntries
+      : MEMBER_CHANGES.has(entry.kind)
+      ? this.#memberEntries
+      : this.#importantEntries
     entries.push(entry)
     if (entries.length <= MAX_ENTRIES) return
-    const { kind, node, sworm, ...droppedEntry } = entries.shift()!
-    const key = `${kind}\n${node}\n${sworm}`
+    const droppedEntry = entries.shift()!
+    const key = keyOf(droppedEntry)
     if (this.#latestEntries.get(key)?.id === droppedEntry.id) this.#latestEntries.delete(key)
   }
 
-  /** Logs an event if a cluster member's status has changed, or if the member was cordoned or uncordoned. */
-  addMemberChange({ cordoned = false, id, status }: MemberRecord, before: MemberRecord | undefined): void {
+  /**
+   * Logs an event if a cluster member's status has changed, or if the member was cordoned or uncordoned. A member that
+   * restarts before its death is noticed has died and joined.
+   */
+  addMemberChange(member: MemberRecord, before: MemberRecord | undefined): void {
+    const { boot, cordoned = false, id, status } = member
+    if (before !== undefined && before.boot !== boot) {
+      if (!isGone(before.status)) {
+        this.addMemberChange({ ...before, status: before.status === "leaving" ? "left" : "dead" }, before)
+      }
+      return this.addMemberChange(member, undefined)
+    }
     const kind = status !== before?.status
       ? memberEvent(status, before?.status)
       : cordoned === (before.cordoned ?? false)
@@ -104,7 +132,7 @@ export class EventLog {
       : cordoned
       ? "NodeCordoned"
       : "NodeUncordoned"
-    if (kind !== undefined) this.add(kind, "", "", id)
+    if (kind !== undefined) this.#count(kind, "", id, boot, this.#wallMs())
   }
 
   /**
@@ -113,7 +141,7 @@ export class EventLog {
    */
   since(version: number, withNodes: boolean): ReadonlyArray<LoggedEvent> {
     const sinceMs = this.#wallMs() - DAY_MS
-    return [...this.#importantEntries, ...this.#routineEntries].filter((entry) =>
+    return [...this.#importantEntries, ...this.#memberEntries, ...this.#routineEntries].filter((entry) =>
       entry.version > version && entry.untilMs > sinceMs && (withNodes || !isMemberEvent(entry))
     )
   }

@@ -85,6 +85,12 @@ export class EventReporter {
     if (events.hasSubscribers) events.publish({ _tag: "Started", ref: { sworm, name, node: node.id, epoch } })
   }
 
+  /** Tells the operator that a process without snapshots has failed over. Its type has chosen this loss. */
+  stateGone(ref: ProcessRef): void {
+    this.log.add("StateGone", ref.sworm, ref.name)
+    this.#parts.directory.history.recordEvent(ref, "its state is gone, because its type takes no snapshots")
+  }
+
   /** Counts a process that has come from another node. */
   arrived(): void {
     this.moves.arrived++

@@ -56,7 +56,9 @@ export const claimAfterFailover = (
   if (restored?.isComplete === true) applyRestored(core, process, restored)
   const first = names.withEarlyChanges(process, found.install?.(process, claim, from) ?? claim)
   names.apply(sworm, name, { _tag: "Start", claim: countTakeover(core, process, first) })
-  report(core, { sworm, name, node: process.node, epoch }, from, found, discards)
+  const ref = { sworm, name, node: process.node, epoch }
+  report(core, ref, from, found, discards)
+  if (process.type.hasState && snapshots === undefined && restored === undefined) core.reports.stateGone(ref)
 }
 
 /** Renews the optional fields of a claim. Its link records a failure, so that the linked processes restart. */

@@ -98,9 +98,9 @@ background:var(--card)}button{cursor:pointer}button:hover:enabled{border-color:v
 cursor:default}button.primary{background:var(--accent);color:var(--card)}button.danger{background:var(--critical);color:var(--card)}
 .top{display:flex;flex-wrap:wrap;align-items:center;gap:.5rem 1.5rem;padding:.75rem 0}.top nav{display:flex;flex-wrap:wrap;
 gap:.25rem}.top nav a{padding:.3rem .7rem;border-radius:6px;color:var(--text)}.top nav a[aria-current]{background:var(--card);
-color:var(--accent);font-weight:600}.top form{margin-left:auto;flex:0 1 20rem}.top input{width:100%}.health{border-radius:8px;
-padding:.6rem 1rem;background:var(--card);font-weight:600}.health.ok{color:var(--ok);background:var(--ok-back)}.health.warning{
-color:var(--warning);background:var(--warning-back)}.health.critical{color:var(--critical);background:var(--critical-back)}
+color:var(--accent);font-weight:600}.top form{margin-left:auto;flex:0 1 20rem}.top input{width:100%}main.old{filter:grayscale(1)}
+.health{border-radius:8px;padding:.6rem 1rem;background:var(--card);font-weight:600}.health.ok{color:var(--ok);background:var(--ok-back)}
+.health.warning{color:var(--warning);background:var(--warning-back)}.health.critical{color:var(--critical);background:var(--critical-back)}
 .health details{font-weight:400;color:var(--text)}.health summary{cursor:pointer}.health li{padding:.3rem 0}.health li small{
 display:block}section{background:var(--card);border:1px solid var(--line);border-radius:8px;padding:1rem;margin-top:1rem}
 section>header{display:flex;flex-wrap:wrap;align-items:baseline;gap:.25rem 1rem;margin-bottom:.5rem}section>header label{

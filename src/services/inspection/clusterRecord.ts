@@ -7,13 +7,13 @@ import { Effect } from "effect"
 import type { SentRecord } from "../../messaging/requests/messages/reports.ts"
 import { Method } from "../../messaging/requests/table.ts"
 import type { Core } from "../../node/core.ts"
-import { isRoutine, type LoggedEvent } from "../../node/eventLog.ts"
+import { isRoutine, type LoggedEvent, MEMBER_CHANGES } from "../../node/eventLog.ts"
 import { RECORDED_MINUTES, type RecordedMessage } from "../../process/load/callStatistics.ts"
 import { isGone, type MemberRecord } from "../../protocol/rules/members.ts"
 import { MAX_POINTS, type MetricsPoint, type MetricsRecorder, SAMPLE_INTERVAL_MS } from "./metricsRecorder.ts"
 
 export type { LoggedEvent, MetricsPoint, RecordedMessage }
-export { SAMPLE_INTERVAL_MS }
+export { MEMBER_CHANGES, SAMPLE_INTERVAL_MS }
 
 const REQUEST_TIMEOUT_MS = 1000
 const REQUEST_CONCURRENCY = 32
@@ -23,7 +23,7 @@ const MAX_NODES = 500
 const FRESH_MS = 1000
 /** The cached metrics and events of other nodes are dropped when nobody has requested them for this long. */
 const CACHE_MS = 60_000
-const MAX_EVENTS = 600
+const MAX_EVENTS = 900
 /** Every node logs the same membership events, so only this many of the oldest nodes are asked to send them. */
 const MEMBERSHIP_REPORTER_COUNT = 2
 
@@ -31,6 +31,8 @@ export interface NodeRecord {
   readonly node: string
   /** Whether the node has failed to respond to the latest request. */
   readonly isSilent: boolean
+  /** Whether the node is no longer a member. */
+  readonly isGone: boolean
   /** The node's data points, oldest first. Their time slots are converted to this node's clock. */
   readonly points: ReadonlyArray<MetricsPoint>
   /** The node's events. The array keeps its identity until an event changes. */
@@ -62,6 +64,7 @@ class CachedRecord {
   #points: Array<MetricsPoint> = []
   readonly #events = new Map<string, LoggedEvent>()
   #eventList: ReadonlyArray<LoggedEvent> = []
+  #isGone = false
   isSilent = true
 
   constructor(node: string) {
@@ -83,7 +86,7 @@ class CachedRecord {
       // Two readings of the same clock may differ by one slot, so such a difference is ignored.
       this.#slotsAhead = Math.abs(slotsAhead) > 1 ? slotsAhead : 0
     }
-    this.isSilent = false
+    this.isSilent = this.#isGone = false
     this.#eventsVersion = version
     this.#lastSlot = points.at(-1)?.slot ?? this.#lastSlot
     for (const point of points) this.#points.push({ ...point, slot: point.slot - this.#slotsAhead })
@@ -101,14 +104,15 @@ class CachedRecord {
 
   /** Marks a node that is no longer a member. The node's points stay until they are an hour old. */
   markGone(slot: number): void {
-    this.isSilent = true
+    this.isSilent = this.#isGone = true
     if ((this.#points[0]?.slot ?? slot) < slot - MAX_POINTS) {
       this.#points = this.#points.filter((point) => point.slot >= slot - MAX_POINTS)
     }
   }
 
   get record(): NodeRecord {
-    return { node: this.node, isSilent: this.isSilent, points: this.#points, events: this.#eventList }
+    const { isSilent, node } = this
+    return { node, isSilent, isGone: this.#isGone, points: this.#points, events: this.#eventList }
   }
 }
 
@@ -153,6 +157,7 @@ export const makeClusterRecord = (core: Core, recorder: MetricsRecorder): Cluste
   const ownRecord = (): NodeRecord => ({
     node: node.id,
     isSilent: false,
+    isGone: false,
     points: recorder.since(0),
     events: core.reports.log.since(0, true)
   })

@@ -2,9 +2,21 @@
 import { Effect } from "effect"
 import type { Directory } from "../../node/directory/directory.ts"
 import { entryOf, type NameSlot } from "../../node/directory/nameSlot.ts"
+import { nodeOf } from "../../protocol/rules/ids.ts"
 import type { Entry } from "../../Registry.ts"
 import { compareNames } from "../../util/compareNames.ts"
 import { inSlices } from "../../util/pacing/timeSlicing.ts"
+
+/** The place of a match in the order of the results. */
+export type MatchPosition = readonly [rank: number, name: string, sworm: string]
+
+export interface FindQuery {
+  readonly text: string
+  /** By default, the processes of all sworms and nodes match. */
+  readonly sworm?: string | undefined
+  readonly node?: string | undefined
+  readonly after?: MatchPosition | undefined
+}
 
 export interface FoundNames {
   readonly names: ReadonlyArray<Entry>
@@ -12,6 +24,8 @@ export interface FoundNames {
   readonly matches: number
   /** Whether the search has stopped before examining all names. An exact match is found in any case. */
   readonly isPartial: boolean
+  /** The position after which the next page begins. Missing on the last page. */
+  readonly next: MatchPosition | undefined
 }
 
 /** Matches are counted only up to this number, because each counted match requires reading an entry. */
@@ -23,13 +37,16 @@ export interface FindLimits {
   readonly maxExamined: number
 }
 
-interface Match {
-  readonly slot: NameSlot
+interface Match<Slot = NameSlot> {
+  readonly slot: Slot
   /** 0 if the name equals the search string, 1 if the name begins with it, and 2 if the name only contains it. */
   readonly rank: number
 }
 
-const compare = (a: Match, b: Match): number => a.rank - b.rank || compareNames(a.slot.name, b.slot.name)
+type OrderedMatch = Match<Pick<NameSlot, "name" | "sworm">>
+
+const compare = (a: OrderedMatch, b: OrderedMatch): number =>
+  a.rank - b.rank || compareNames(a.slot.name, b.slot.name) || compareNames(a.slot.sworm, b.slot.sworm)
 
 /** Collects the best matches without sorting all of them. */
 class BestMatches {
@@ -61,13 +78,20 @@ class BestMatches {
 class NameSearch {
   readonly #directory: Directory
   readonly #pattern: RegExp
+  readonly #node: string | undefined
+  readonly #lastOfPreviousPage: OrderedMatch | undefined
+  readonly #limit: number
   readonly #bestMatches: BestMatches
   matches = 0
 
-  constructor(directory: Directory, text: string, limit: number) {
+  constructor(directory: Directory, { after, node, text }: FindQuery, limit: number) {
     this.#directory = directory
     this.#pattern = new RegExp(RegExp.escape(text), "i")
-    this.#bestMatches = new BestMatches(limit)
+    this.#node = node
+    this.#lastOfPreviousPage = after && { rank: after[0], slot: { name: after[1], sworm: after[2] } }
+    this.#limit = limit
+    // One more match shows whether there is a next page.
+    this.#bestMatches = new BestMatches(limit + 1)
   }
 
   examine(slot: NameSlot): void {
@@ -77,27 +101,34 @@ class NameSearch {
 
   add(slot: NameSlot, rank: number): void {
     const match = { slot, rank }
-    const isWanted = this.#bestMatches.accepts(match)
+    const isWanted = this.#bestMatches.accepts(match) &&
+      (this.#lastOfPreviousPage === undefined || compare(match, this.#lastOfPreviousPage) > 0)
     if (!isWanted && this.matches === MAX_COUNTED) return
     if (slot.top === undefined || this.#directory.isGone(slot.top.section)) return
+    if (this.#node !== undefined && nodeOf(slot.top.section) !== this.#node) return
     this.matches = Math.min(this.matches + 1, MAX_COUNTED)
     if (isWanted) this.#bestMatches.add(match)
   }
 
-  names(): ReadonlyArray<Entry> {
-    return this.#bestMatches.sorted().flatMap(({ slot }) => slot.top === undefined ? [] : [entryOf(slot, slot.top)])
+  page(): Pick<FoundNames, "names" | "next"> {
+    const matches = this.#bestMatches.sorted()
+    const last = matches.length > this.#limit ? matches[this.#limit - 1] : undefined
+    return {
+      names: matches.slice(0, this.#limit).flatMap(({ slot }) => slot.top ? [entryOf(slot, slot.top)] : []),
+      next: last && [last.rank, last.slot.name, last.slot.sworm]
+    }
   }
 }
 
-/** Finds the names that contain `text`, ignoring case. Without `sworm`, all sworms are searched. */
+/** Finds the names that contain `text`, ignoring case. */
 export const findNames = (
   directory: Directory,
-  text: string,
-  sworm: string | undefined,
+  query: FindQuery,
   { maxExamined, maxResults }: FindLimits
 ): Effect.Effect<FoundNames> =>
   Effect.suspend(() => {
-    const search = new NameSearch(directory, text, maxResults)
+    const { sworm, text } = query
+    const search = new NameSearch(directory, query, maxResults)
     /**
      * The name that matches `text` exactly in each sworm, by sworm id. If `text` is an alias, the value is the name of
      * the aliased process.
@@ -121,7 +152,7 @@ export const findNames = (
       if (exactMatches.get(slot.sworm) !== slot.name) search.examine(slot)
     }
     return Effect.map(inSlices(slots(), examine), () => ({
-      names: search.names(),
+      ...search.page(),
       matches: search.matches,
       isPartial
     }))

@@ -21,7 +21,7 @@ import { type NodeTimes, nodeTimesOf } from "./callTimes.ts"
 import { type ClusterRecord, makeClusterRecord } from "./clusterRecord.ts"
 import { type ConditionRequests, makeConditions } from "./conditions.ts"
 import { findMessage } from "./findMessage.ts"
-import { type FindLimits, findNames, type FoundNames } from "./findNames.ts"
+import { type FindLimits, findNames, type FindQuery, type FoundNames } from "./findNames.ts"
 import { type FindView, makeFindView } from "./findView.ts"
 import { forgetMember, swormsWithoutQuorum } from "./forgetMember.ts"
 import type { InspectedParts } from "./inspectedParts.ts"
@@ -123,7 +123,7 @@ export interface NodeInternals extends ConditionRequests {
    */
   readonly search: (sworm: string, text: string, from: number, limits: FindLimits) => Effect.Effect<Page>
   /** Finds names of one sworm or of all, the best matches first. */
-  readonly find: (text: string, sworm: string | undefined, limits: FindLimits) => Effect.Effect<FoundNames>
+  readonly find: (query: FindQuery, limits: FindLimits) => Effect.Effect<FoundNames>
 }
 
 export const internalsKey: unique symbol = Symbol.for("sworm/inside")
@@ -187,7 +187,7 @@ export const makeNodeInternals = (engine: InspectedParts): NodeInternals => {
     observeCalls: (observer) => dispatch.observe(observer),
     message: (sworm, name, tag) => findMessage(engine, sworm, name, tag),
     view: makeFindView(core),
-    find: (text, sworm, limits) => findNames(directory, text, sworm, limits),
+    find: (query, limits) => findNames(directory, query, limits),
     search: (sworm, text, from, { maxExamined, maxResults }) =>
       Effect.suspend(() => {
         const entries: Array<Entry> = []

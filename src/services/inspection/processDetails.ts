@@ -1,5 +1,6 @@
 /** Collects the details of one process for the dashboard and the CLI: timers, groups, metadata, mailbox and sends. */
 import { Effect } from "effect"
+import { crashErasesState } from "../../kinds/stateLoss.ts"
 import { Method } from "../../messaging/requests/table.ts"
 import { localExplanation } from "./explain.ts"
 import type { InspectedParts } from "./inspectedParts.ts"
@@ -28,6 +29,10 @@ export interface ProcessDetails {
   readonly views: ReadonlyArray<string> | undefined
   /** The pending sends and the senders of the process. Missing if it has neither, or if its node doesn't respond. */
   readonly sends: SendsSummary | undefined
+  /** Whether a restart would erase the state, or a part of it. Missing if the process sleeps, or its node doesn't respond. */
+  readonly restartErasesState?: boolean | undefined
+  /** Whether rebalancing moves the process to its home. Missing if the process sleeps, or its node doesn't respond. */
+  readonly isRebalanced?: boolean | undefined
 }
 
 /** Returns the details of a process, or `undefined` if no process has the name. */
@@ -39,6 +44,7 @@ const inspect = (engine: InspectedParts, sworm: string, name: string): Inspectio
   const { home, pendingMove, why } = localExplanation(engine, sworm, name)
   const process = engine.core.parts.processes.getProcessOrAdopted(sworm, name)
   const queued = process?.queued ?? []
+  const supervised = engine.core.parts.processes.get(sworm, name)
   return {
     why,
     home,
@@ -46,6 +52,9 @@ const inspect = (engine: InspectedParts, sworm: string, name: string): Inspectio
     waiting: queued.length,
     mailbox: queued.slice(0, MAX_MESSAGES).map(({ from, message }) => ({ message: message.tag, from: from?.name })),
     views: [...process?.type.declared.views.keys() ?? []],
+    restartErasesState: supervised !== undefined &&
+      crashErasesState(engine.kinds.of(supervised.hosted).exit, supervised),
+    isRebalanced: home !== undefined && supervised?.hosted.redistribution === "active",
     sends: process === undefined ? undefined : sendsOf(engine.sends, process)
   }
 }
@@ -68,11 +77,11 @@ export const makeDetails = (engine: InspectedParts): DetailsOf => {
       ? inspect(engine, sworm, slot.name)
       : yield* inspectOnHost(core, ref.node, sworm, slot.name)
     const waiting = inspection?.waiting ?? (yield* processReports.mailboxLength(sworm, slot.name, ref.node))
-    const { mailbox, sends, views } = inspection ?? {}
+    const { isRebalanced, mailbox, restartErasesState, sends, views } = inspection ?? {}
     // The summary of a durable process is requested from the node that runs it, since only that node knows the
     // process's current timers.
     const holderSummary = waiting !== undefined && directory.isStored(sworm) &&
       (yield* findSleepingName(engine, sworm, slot.name))
-    return { ...holderSummary || summary, waiting, mailbox, views, sends }
+    return { ...holderSummary || summary, waiting, mailbox, views, sends, restartErasesState, isRebalanced }
   })
 }

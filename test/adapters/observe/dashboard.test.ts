@@ -155,7 +155,7 @@ describe("the dashboard's data", () => {
       memoryBytes: 1,
       lagMs: 0
     }))
-    const nodes = ["a", "b"].map((node) => ({ node, isSilent: false, points, events: [] }))
+    const nodes = ["a", "b"].map((node) => ({ node, isSilent: false, isGone: false, points, events: [] }))
     for (let minutes = 1; minutes <= 60; minutes++) {
       const { cluster, everyMs, fromMs } = chartsOf(nodes, minutes, slot)
       assert.isAtMost(cluster.calls.length, 180)

@@ -2,7 +2,18 @@ import { expect, it } from "@effect/vitest"
 import { mergeEvents, pageOf } from "../../../adapters/observe/eventHistory.ts"
 
 const event = (atMs: number, fields: object = {}): never =>
-  ({ atMs, untilMs: atMs, kind: "NodeDied", node: "c", sworm: "", count: 1, names: [], detail: "", ...fields }) as never
+  ({
+    atMs,
+    untilMs: atMs,
+    kind: "NodeDied",
+    node: "c",
+    boot: 1,
+    sworm: "",
+    count: 1,
+    names: [],
+    detail: "",
+    ...fields
+  }) as never
 
 it.each([
   [{ limit: 1 }, [4], 4],
@@ -19,7 +30,7 @@ it.each([
 
 it.each([[59_999, {}, [0]], [60_000, {}, [60_000, 0]], [-60_000, {}, [0, -60_000]], [1, { node: "d" }, [1, 0]], [1, {
   kind: "NodeLeft"
-}, [1, 0]]])(
+}, [1, 0]], [1, { boot: 2 }, [1, 0]]])(
   "Reports about a member merge within a minute: a second one at %i ms with %j gives %j",
   (atMs, fields, timesMs) => {
     const merged = mergeEvents(

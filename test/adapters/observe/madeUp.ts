@@ -58,6 +58,9 @@ const unknown: Series = {
 
 const numbersOf = ({ nodes }: MadeUp): ReadonlyArray<number> => Array.from({ length: nodes }, (_, at) => at + 1)
 
+const partialOf = ({ dead, silent }: MadeUp): ReadonlyArray<string> =>
+  [dead, silent].filter((number) => number !== undefined).map(idOf)
+
 const overviewOf = (cluster: MadeUp): OverviewResponse => {
   const nowMs = Date.now()
   const findings = cluster.dead === undefined ? [] : [{
@@ -75,6 +78,7 @@ const overviewOf = (cluster: MadeUp): OverviewResponse => {
       ? { level: "ok", text: `All is well: ${cluster.nodes} nodes answer`, findings }
       : { level: "critical", text: findings[0]!.text, findings },
     cluster: seriesOf(cluster.nodes, 0, 1),
+    partial: partialOf(cluster),
     nodes: numbersOf(cluster).map((number) => {
       const isSilent = number === cluster.dead || number === cluster.silent
       const series = isSilent ? unknown : seriesOf(1, number, number === cluster.slow ? 40 : 1)
@@ -92,6 +96,7 @@ const SLOW_PARTS = { waiting: 190, handler: 19, replicas: 0.8, store: 0.2, busy:
 const messagesOf = (cluster: MadeUp): MessagesResponse => ({
   minutes: 15,
   silent: cluster.silent === undefined ? [] : [idOf(cluster.silent)],
+  partial: partialOf(cluster),
   messages: ["Post", "Join", "Leave", "<b>Read</b>"].map((message, at) => ({
     ...USUAL,
     sworm: "Rooms",
@@ -120,6 +125,7 @@ const happenedOf = (cluster: MadeUp): EventHistoryResponse => {
     names: []
   }]
   return {
+    partial: partialOf(cluster),
     events: [
       ...died,
       {
@@ -142,7 +148,8 @@ const responseOf = (cluster: MadeUp, { pathname: path, searchParams }: URL): unk
   if (path === "/messages") return messagesOf(cluster)
   if (path === "/happened") {
     const kinds = searchParams.get("kinds")?.split(",")
-    return { events: happenedOf(cluster).events.filter(({ kind }) => kinds?.includes(kind) ?? true) }
+    const { events, partial } = happenedOf(cluster)
+    return { partial, events: events.filter(({ kind }) => kinds?.includes(kind) ?? true) }
   }
   return path === "/find" ? { names: [], matches: 0, isPartial: false } : []
 }

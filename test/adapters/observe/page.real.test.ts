@@ -10,41 +10,13 @@ import * as Remote from "@sworm/sworm/remote"
 import * as Web from "@sworm/sworm/web"
 import type { OverviewResponse } from "../../../adapters/observe/responses.ts"
 import { allowAll, makeChat } from "../room/chat.ts"
-import { Browser, type Page, withChromium } from "../../support/browser.ts"
+import { type Page, withChromium } from "../../support/browser.ts"
 import { same, start as startProgram } from "../../cluster/harness.ts"
 import { needing } from "../../support/needs.ts"
 import { SECRET, TOKEN } from "../../support/secrets.ts"
 import { type MadeUp, serveMadeUp } from "./madeUp.ts"
+import { aBrowser, click, confirm, evaluate, goTo, shows, type, until } from "./pageActions.ts"
 import { Counter, start } from "./support.ts"
-
-const aBrowser = Effect.acquireRelease(
-  Effect.promise(() => Browser.start()),
-  (browser) => Effect.promise(() => browser.close())
-)
-
-const until = (page: Page, expression: string) => Effect.promise(() => page.until(expression))
-const evaluate = <Value = string>(page: Page, expression: string) =>
-  Effect.promise(() => page.evaluate<Value>(expression))
-const type = (page: Page, text: string) => Effect.promise(() => page.type(text))
-
-/** Waits until an element has this text, with any white space between the words. */
-const shows = (page: Page, selector: string, text: string) =>
-  until(
-    page,
-    `document.querySelector(${JSON.stringify(selector)})?.innerText.replace(/\\s+/g, " ")` +
-      `.includes(${JSON.stringify(text)})`
-  )
-const goTo = (page: Page, hash: string) => evaluate(page, `void (location.hash = ${JSON.stringify(hash)})`)
-
-/** Clicks the link or button with this text, once it is there. */
-const click = (page: Page, text: string, within = "body") => {
-  const found = `[...document.querySelectorAll(${JSON.stringify(`${within} :is(a, button)`)})]` +
-    `.find((one) => one.innerText === ${JSON.stringify(text)} && !one.disabled)`
-  return Effect.andThen(until(page, found), evaluate(page, `${found}.click()`))
-}
-/** Clicks a button in the question that is open. */
-const confirm = (page: Page, question: string, answer: string) =>
-  Effect.andThen(shows(page, "dialog[open]", question), click(page, answer, "dialog[open]"))
 
 const noOverflow = Effect.fnUntraced(function* (page: Page, name: string) {
   for (const dark of [false, true]) {

@@ -17,7 +17,7 @@ const get = async (url: string, count: number) => {
   )
   const entries = () => Stream.fromIterable(all)
   const page = (_: string, { limit }: { limit: number }) => Effect.succeed(all.slice(0, limit))
-  const find = (_text: string, _sworm: string, { maxResults }: { maxResults: number }) =>
+  const find = (_query: object, { maxResults }: { maxResults: number }) =>
     Effect.succeed({ names: all.slice(0, maxResults) })
   const contents = contentsHandler(stub({ open: () => Effect.succeed({ collections: ["items"], entries, shown: {} }) }))
   const contentsRoute = HttpRouter.add("GET", "/contents", contents)

@@ -21,7 +21,7 @@ describe("the `explain` method of a sworm", () => {
     await cluster.pass(5000)
     cluster.world.crash("c")
     await cluster.until("another node has it", () => cluster.whereis("b", "one@a") === "a")
-    times.push(cluster.nowMs)
+    times.push(cluster.nowMs, cluster.nowMs)
     await cluster.leave("b")
     await cluster.pass(5000)
     cluster.start("d")
@@ -31,7 +31,8 @@ describe("the `explain` method of a sworm", () => {
     assert.deepStrictEqual(history.map(({ what }) => what), [
       'started on "a"',
       'moved from "a" to "c"',
-      'its node "c" died; started again on "a"'
+      'its node "c" died; started again on "a"',
+      "its state is gone, because its type takes no snapshots"
     ])
     const [first] = history
     for (const [i, { atMs }] of history.entries()) {

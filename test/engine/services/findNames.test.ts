@@ -1,6 +1,6 @@
 import { expect, it } from "@effect/vitest"
-import { Effect } from "effect"
-import { findNames } from "../../../src/services/inspection/findNames.ts"
+import { Array, Effect } from "effect"
+import { findNames, type MatchPosition } from "../../../src/services/inspection/findNames.ts"
 import type { Directory } from "../../../src/node/directory/directory.ts"
 import { sectionId } from "../../../src/protocol/rules/ids.ts"
 import { stub } from "../../support/stubs.ts"
@@ -18,8 +18,8 @@ const directory = stub<Directory>({
 })
 const find = (text: string, maxResults = 10, maxExamined = slots.length) =>
   Effect.map(
-    findNames(directory, text, undefined, { maxExamined, maxResults }),
-    (found) => ({ ...found, names: found.names.map(({ ref }) => ref.name) })
+    findNames(directory, { text }, { maxExamined, maxResults }),
+    ({ next: _, ...found }) => ({ ...found, names: found.names.map(({ ref }) => ref.name) })
   )
 
 it.effect("the exact match comes first, then prefixes, then other matches on living nodes", () =>
@@ -36,4 +36,22 @@ it.effect("a partial search still finds the exact match", () =>
 it.effect("the search string is no regular expression", () =>
   Effect.gen(function* () {
     expect((yield* find(".")).names).toEqual(["x.y"])
+  }))
+
+it.effect.each([1, 2, 3, 4])("pages of %i names list each match once", (maxResults) =>
+  Effect.gen(function* () {
+    const pages: Array<ReadonlyArray<string>> = []
+    let after: MatchPosition | undefined
+    do {
+      const { names, next } = yield* findNames(directory, { text: "cart", after }, { maxExamined: 10, maxResults })
+      pages.push(names.map(({ ref }) => ref.name))
+      after = next
+    } while (after !== undefined)
+    expect(pages).toEqual(Array.chunksOf(["cart", "Cart-1", "cart-2", "a-cart"], maxResults))
+  }))
+
+it.effect("a search of one node lists and counts only its processes", () =>
+  Effect.gen(function* () {
+    const found = yield* findNames(directory, { text: "cart", node: "cart-2" }, { maxExamined: 10, maxResults: 10 })
+    expect([found.names.map(({ ref }) => ref.name), found.matches]).toEqual([["cart-2"], 1])
   }))

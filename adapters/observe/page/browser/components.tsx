@@ -1,6 +1,6 @@
 /** Small components that several dashboard pages use. */
 import type { ComponentChildren } from "preact"
-import { formatDay, formatPrecise, formatTime } from "./format.ts"
+import { countOf, formatDay, formatPrecise, formatTime } from "./format.ts"
 import type { Live } from "./liveData.ts"
 import type { Level } from "./nodes.ts"
 import { nodeHref, processHref } from "./routing.ts"
@@ -32,13 +32,42 @@ export const Time = ({ ms }: { readonly ms: number }) => {
   )
 }
 
+/** Renders the error of the last request, and the age of the data that are still shown. */
+export const Failure = ({ error, receivedMs }: Live<unknown>) => (
+  <>
+    {error}
+    {receivedMs === undefined ? null : (
+      <>
+        . The data shown are old: they are from <Time ms={receivedMs} />
+      </>
+    )}
+  </>
+)
+
+const MAX_NAMED_NODES = 5
+
+/** Marks `what` as partial if the records of some nodes may be missing. */
+export const PartialHint = ({ nodes, what }: { readonly nodes: ReadonlyArray<string>; readonly what: string }) =>
+  nodes.length === 0 ? null : (
+    <p class="partial">
+      <Status level="warning">partial</Status> These {what} may lack those of{" "}
+      {nodes.slice(0, MAX_NAMED_NODES).join(", ")}
+      {nodes.length > MAX_NAMED_NODES ? ` and ${countOf(nodes.length - MAX_NAMED_NODES, "more node")}` : ""}, which
+      stopped or sent no data.
+    </p>
+  )
+
 /** Renders `children` once the data have loaded, and shows the error if the last request has failed. */
-export const Loaded = <A extends unknown>({ children, live: { data, error } }: {
+export const Loaded = <A extends unknown>({ children, live, live: { data, error } }: {
   readonly live: Live<A>
   readonly children: (data: A) => ComponentChildren
 }) => (
   <>
-    {error === undefined ? null : <p class="error" role="alert">{error}</p>}
+    {error === undefined ? null : (
+      <p class="error" role="alert">
+        <Failure {...live} />
+      </p>
+    )}
     {data === undefined ? error === undefined ? <p class="empty">Loading…</p> : null : children(data)}
   </>
 )

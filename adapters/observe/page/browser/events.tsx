@@ -1,6 +1,6 @@
 /** The list of the cluster's events, in which similar events share one line. */
 import type { EventHistoryResponse, HistoryEventGroup } from "../../responses.ts"
-import { Loaded, NodeLink, ProcessLink, Status, Time } from "./components.tsx"
+import { Loaded, NodeLink, PartialHint, ProcessLink, Status, Time } from "./components.tsx"
 import { countOf, formatTime } from "./format.ts"
 import { useLive } from "./liveData.ts"
 import { hrefOf, nodeHref, processHref, useRoute } from "./routing.ts"
@@ -17,6 +17,7 @@ const EVENT_FILTERS: Readonly<Record<string, { readonly label: string; readonly 
       "Crashed",
       "GivenUp",
       "StateLost",
+      "StateGone",
       "StateUnreachable",
       "StateDropped",
       "CastDropped",
@@ -45,7 +46,10 @@ const EVENT_FILTERS: Readonly<Record<string, { readonly label: string; readonly 
     ]
   },
   moves: { label: "Moves", kinds: ["Moved"] },
-  processes: { label: "Starts and stops", kinds: ["Started", "Stopped", "Passivated", "Restored", "Followed"] }
+  processes: {
+    label: "Starts and stops",
+    kinds: ["Started", "Stopped", "Passivated", "Restored", "StateGone", "Followed"]
+  }
 }
 
 const LEVELS = { warning: "warning", error: "critical" } as const
@@ -97,8 +101,9 @@ export const Events = () => {
         </nav>
       </header>
       <Loaded live={live}>
-        {({ events, next }) => (
+        {({ events, next, partial }) => (
           <>
+            {group === "nodes" ? null : <PartialHint nodes={partial} what="events" />}
             {events.length === 0 ? <p class="empty">Nothing happened</p> : null}
             <ol class="list timeline">{events.map((event) => <Event key={keyOf(event)} {...event} />)}</ol>
             <p class="pages">

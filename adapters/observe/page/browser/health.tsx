@@ -3,7 +3,7 @@
  * each.
  */
 import type { ClusterHealth, OverviewResponse } from "../../responses.ts"
-import { NodeLink } from "./components.tsx"
+import { Failure, NodeLink } from "./components.tsx"
 import { countOf } from "./format.ts"
 import type { Live } from "./liveData.ts"
 import { type NodeSummary, summarise } from "./nodes.ts"
@@ -47,8 +47,14 @@ const Summary = ({ nodes, text }: { readonly nodes: ReadonlyArray<NodeSummary>; 
   )
 }
 
-export const Health = ({ live: { data, error } }: { readonly live: Live<OverviewResponse> }) => {
-  if (error !== undefined) return <p class="health critical" role="alert">✕ {error}</p>
+export const Health = ({ live, live: { data, error } }: { readonly live: Live<OverviewResponse> }) => {
+  if (error !== undefined) {
+    return (
+      <p class="health critical" role="alert">
+        ✕ <Failure {...live} />
+      </p>
+    )
+  }
   if (data === undefined) return <p class="health">Loading…</p>
   const { findings, level: reportedLevel, text } = data.health
   const nodes = summarise(data).filter(({ level }) => level === "warning" || level === "critical")

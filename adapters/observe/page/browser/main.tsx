@@ -99,7 +99,9 @@ const App = ({ onToken }: { readonly onToken: () => void }) => {
       {overview.needsToken ? <TokenForm onToken={onToken} /> : (
         <>
           <Health live={overview} />
-          <main ref={main} tabIndex={-1}>{renderPage(route, overview)}</main>
+          <main ref={main} tabIndex={-1} class={overview.error === undefined ? undefined : "old"}>
+            {renderPage(route, overview)}
+          </main>
         </>
       )}
     </>

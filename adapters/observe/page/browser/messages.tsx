@@ -3,7 +3,7 @@
  * time.
  */
 import type { MessagesResponse } from "../../responses.ts"
-import { Loaded, NodeLink } from "./components.tsx"
+import { Loaded, NodeLink, PartialHint } from "./components.tsx"
 import { countOf, formatMs, formatNumber } from "./format.ts"
 import { useLive } from "./liveData.ts"
 import { Period } from "./period.tsx"
@@ -107,8 +107,9 @@ export const MessageTable = ({ minutes, node }: MessageTableProps) => {
   const shownColumns = node === undefined ? columns : columns.filter(({ id }) => id !== "slowest")
   return (
     <Loaded live={live}>
-      {({ messages, silent }) => (
+      {({ messages, partial }) => (
         <>
+          <PartialHint nodes={partial.filter((id) => id === (node ?? id))} what="calls" />
           <Table
             caption="Messages with their response times"
             columns={shownColumns}
@@ -117,9 +118,6 @@ export const MessageTable = ({ minutes, node }: MessageTableProps) => {
             sort="-p99"
             empty={`No calls in the last ${countOf(minutes, "minute")}`}
           />
-          {silent.length > 0 && node === undefined
-            ? <p class="hint">Without the calls of {silent.join(", ")}, which sent no data</p>
-            : null}
         </>
       )}
     </Loaded>

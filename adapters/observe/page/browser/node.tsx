@@ -14,6 +14,7 @@ import { MessageTable, PHASE_LABELS } from "./messages.tsx"
 import { summarise } from "./nodes.ts"
 import { Period } from "./period.tsx"
 import { request } from "./requests.ts"
+import { hrefOf } from "./routing.ts"
 
 const REFRESH_MS = 3000
 
@@ -67,7 +68,7 @@ export const Node = ({ id, minutes, overview }: NodeProps) => {
         <header>
           <h2 id="node">{id}</h2>
           <Status level={level}>{status}</Status>
-          <span>{countOf(node.names, "process", "processes")}</span>
+          <a href={hrefOf(["processes"], { node: id })}>{countOf(node.names, "process", "processes")}</a>
           {webConnections === undefined ? null : <span>{countOf(webConnections, "web connection")}</span>}
           <Period minutes={minutes} />
         </header>

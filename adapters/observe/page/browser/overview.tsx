@@ -2,7 +2,7 @@
 import type { OverviewResponse, SwormsResponse } from "../../responses.ts"
 import { Sparkline } from "./chart.tsx"
 import { Charts } from "./charts.tsx"
-import { NodeLink, Status } from "./components.tsx"
+import { NodeLink, PartialHint, Status } from "./components.tsx"
 import { countOf, formatBytes, formatMs, formatNumber } from "./format.ts"
 import { useLive } from "./liveData.ts"
 import { type NodeSummary, summarise } from "./nodes.ts"
@@ -49,11 +49,16 @@ const columns: ReadonlyArray<Column<NodeSummary>> = [
     value: ({ recent }) => recent.p50,
     render: ({ recent }) => formatMs(recent.p50)
   },
-  { id: "p99", label: "p99", value: ({ recent }) => recent.p99, render: ({ recent }) => formatMs(recent.p99) },
+  {
+    id: "p99",
+    label: "p99",
+    isMinor: true,
+    value: ({ recent }) => recent.p99,
+    render: ({ recent }) => formatMs(recent.p99)
+  },
   {
     id: "processes",
     label: "Processes",
-    isMinor: true,
     value: ({ node }) => node.names,
     render: ({ node }) => formatNumber(node.names)
   },
@@ -93,6 +98,7 @@ export const Overview = ({ minutes, overview }: OverviewProps) => (
         <Period minutes={minutes} />
       </header>
       <SleepingHint />
+      <PartialHint nodes={overview.partial} what="measurements" />
       <Charts overview={overview} series={overview.cluster} />
     </section>
     <section aria-labelledby="nodes">

@@ -25,7 +25,8 @@ interface ProcessAddress {
 const LEVELS: Readonly<Partial<Record<ProcessReport["status"], Level>>> = {
   down: "critical",
   waiting: "warning",
-  moving: "warning"
+  moving: "warning",
+  "not registered": "unknown"
 }
 
 const Fact = ({ children, label }: { readonly label: string; readonly children: ComponentChildren }) => (
@@ -91,10 +92,19 @@ const View = ({ name, sworm, view }: ProcessAddress & { readonly view: string })
   </Loaded>
 )
 
+const moveQuestion = ({ home, isRebalanced, name }: ProcessReport, target: string): string =>
+  `Move ${name} to ${target}?${isRebalanced && target !== home ? ` Rebalancing will move it back to ${home}.` : ""}`
+
+const restartQuestion = ({ name, restartErasesState }: ProcessReport): string =>
+  restartErasesState === undefined
+    ? `Restart ${name}? Its node has not said whether this erases its state.`
+    : restartErasesState
+    ? `Restart ${name}? This erases its state, apart from what a snapshot has saved.`
+    : `Restart ${name}? It continues as after a crash, and loses no state.`
+
 /** Renders the buttons that move, restart and delete a process. */
-const Actions = (
-  { candidates, holder, name, onDone, sworm }: ProcessReport & ProcessAddress & { readonly onDone: () => void }
-) => {
+const Actions = ({ onDone, ...report }: ProcessReport & ProcessAddress & { readonly onDone: () => void }) => {
+  const { candidates, holder, name, restartErasesState, sworm } = report
   const targets = candidates.map(({ node }) => node).filter((node) => node !== holder?.node).sort(compareNames)
   const [chosenNode, setChosenNode] = useState("")
   const target = targets.includes(chosenNode) ? chosenNode : targets[0]
@@ -112,13 +122,14 @@ const Actions = (
               {targets.map((node) => <option key={node} value={node}>{node}</option>)}
             </select>
           </label>
-          <Action label="Move" question={`Move ${name} to ${target}?`} act={makeAction("move", { node: target })} />
+          <Action label="Move" question={moveQuestion(report, target)} act={makeAction("move", { node: target })} />
         </>
       )}
       <Action
         label="Restart"
-        question={`Restart ${name}? It continues as after a crash.`}
+        question={restartQuestion(report)}
         act={makeAction("restart")}
+        isDangerous={restartErasesState !== false}
       />
       <Action
         label="End"

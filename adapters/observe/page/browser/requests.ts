@@ -12,8 +12,11 @@ export const setToken = (newToken: string): void => {
 /** This error means that the node requires a token, and the request's token was missing or wrong. */
 export class TokenNeeded extends Error {}
 
+export const NO_RESPONSE = "The node does not respond"
+
+/** `fetch` throws a `TypeError` if the connection fails, and a `DOMException` at a timeout. */
 export const messageOf = (error: unknown): string =>
-  error instanceof TypeError ? "The node does not respond" : (error as Error).message
+  error instanceof TypeError || error instanceof DOMException ? NO_RESPONSE : (error as Error).message
 
 interface Options {
   /** The JSON body. A request with a body uses POST. */

@@ -5,7 +5,7 @@ import type { FindResponse, StoredResponse, SwormsResponse } from "../../respons
 import { Loaded, NodeLink, ProcessLink } from "./components.tsx"
 import { countOf } from "./format.ts"
 import { useLive } from "./liveData.ts"
-import { hrefOf, navigate, processHref, useRoute } from "./routing.ts"
+import { hrefOf, navigate, processHref, type Route, useRoute } from "./routing.ts"
 
 const REFRESH_MS = 5000
 const PAGE_SIZE = 100
@@ -16,6 +16,9 @@ const RESULTS_ID = "results"
 const resultLinks = (): ReadonlyArray<HTMLAnchorElement> => [
   ...document.querySelectorAll<HTMLAnchorElement>(`#${RESULTS_ID} a.name`)
 ]
+
+/** The parameters of a search, without the position of its page. */
+const filtersOf = ({ node = "", sworm = "", text = "" }: Route["query"]) => ({ text, sworm, node })
 
 /**
  * Renders the search field. Each keystroke updates the results, Enter opens the first result, and the arrow keys move
@@ -36,7 +39,7 @@ export const SearchField = () => {
     return () => document.removeEventListener("keydown", onKey)
   }, [])
   const search = (text: string): void =>
-    navigate(hrefOf(["processes"], { text, sworm: areResultsShown ? query["sworm"] : undefined }), areResultsShown)
+    navigate(hrefOf(["processes"], { ...areResultsShown && filtersOf(query), text }), areResultsShown)
   const onKeyDown = (event: TargetedKeyboardEvent<HTMLInputElement>): void => {
     if (event.key !== "ArrowDown") return
     event.preventDefault()
@@ -79,20 +82,40 @@ const onArrowKey = (event: TargetedKeyboardEvent<HTMLElement>): void => {
   else links[nextIndex]?.focus()
 }
 
+interface PagesProps {
+  /** The parameter of the URL that holds the position of the page. */
+  readonly cursor: "after" | "asleepAfter"
+  readonly next: string | undefined
+  readonly sworm?: string
+}
+
+const Pages = ({ cursor, next, sworm }: PagesProps) => {
+  const { query } = useRoute()
+  const filters = filtersOf(query)
+  const nextHref = hrefOf(["processes"], { ...filters, sworm: sworm ?? filters.sworm, [cursor]: next })
+  return (
+    <p class="pages">
+      {query[cursor] === undefined ? null : <a href={hrefOf(["processes"], filters)}>First page</a>}
+      {next === undefined ? null : <a href={nextHref}>Next page</a>}
+    </p>
+  )
+}
+
 interface Query {
   readonly text: string
   readonly sworm: string
+  readonly after: string | undefined
 }
 
 /**
  * Lists the sleeping processes whose names begin with `text`. Their names exist only in the store, which can search
  * only by prefix.
  */
-const SleepingProcesses = ({ sworm, text }: Query) => {
-  const live = useLive<StoredResponse>("stored", { sworm, prefix: text, limit: PAGE_SIZE }, REFRESH_MS)
+const SleepingProcesses = ({ after, sworm, text }: Query) => {
+  const live = useLive<StoredResponse>("stored", { sworm, prefix: text, after, limit: PAGE_SIZE }, REFRESH_MS)
   const names = live.data?.names.filter(({ isAsleep }) => isAsleep) ?? []
   if (live.error !== undefined) return <p class="error">The store of {sworm}: {live.error}</p>
-  if (names.length === 0) return null
+  if (names.length === 0 && after === undefined && live.data?.next === undefined) return null
   return (
     <>
       <h3>Asleep in {sworm}</h3>
@@ -103,16 +126,17 @@ const SleepingProcesses = ({ sworm, text }: Query) => {
           </li>
         ))}
       </ol>
+      <Pages cursor="asleepAfter" next={live.data?.next} sworm={sworm} />
     </>
   )
 }
 
-const Results = ({ isPartial, matches, names }: FindResponse) => (
+const Results = ({ isPartial, matches, names, next }: FindResponse) => (
   <>
     <p class="hint" role="status">
       {matches === 0 ? "No process in memory has such a name" : countOf(matches, "process", "processes")}
       {matches === MAX_COUNTED_MATCHES ? " or more" : ""}
-      {matches > names.length ? `, the first ${names.length} are shown` : ""}
+      {matches > names.length ? `, of which this page shows ${names.length}` : ""}
       {isPartial ? ". There are too many names to search all of them: type the whole name" : ""}
     </p>
     <table>
@@ -140,6 +164,7 @@ const Results = ({ isPartial, matches, names }: FindResponse) => (
         ))}
       </tbody>
     </table>
+    <Pages cursor="after" next={next} />
   </>
 )
 
@@ -148,21 +173,26 @@ const labelOf = ({ asleep = 0, names, sworm }: SwormsResponse[number]): string =
 
 export const Processes = () => {
   const { query } = useRoute()
-  const { sworm = "", text = "" } = query
-  const searchResults = useLive<FindResponse>("find", { text, sworm, limit: PAGE_SIZE }, REFRESH_MS)
+  const filters = filtersOf(query)
+  const { node, sworm } = filters
+  const text = filters.text.trim()
+  const parameters = { ...filters, text, after: query["after"], limit: PAGE_SIZE }
+  const searchResults = useLive<FindResponse>("find", parameters, REFRESH_MS)
   const { data: sworms = [] } = useLive<SwormsResponse>("sworms", {}, REFRESH_MS)
-  const durableSworms = sworms.filter((summary) => summary.isStored && (sworm === "" || summary.sworm === sworm))
+  // A sleeping process is on no node.
+  const durableSworms = sworms.filter((one) => node === "" && one.isStored && (sworm === "" || one.sworm === sworm))
   useEffect(() => {
     if (query["open"] === undefined || searchResults.isStale || searchResults.data === undefined) return
     const [first] = searchResults.data.names
-    navigate(hrefOf(["processes"], { text, sworm }), true)
+    navigate(hrefOf(["processes"], filters), true)
     if (first !== undefined) navigate(processHref(first.sworm, first.name))
   }, [query["open"], searchResults.data])
-  const selectSworm = (chosenSworm: string): void => navigate(hrefOf(["processes"], { text, sworm: chosenSworm }), true)
+  const selectSworm = (chosenSworm: string): void =>
+    navigate(hrefOf(["processes"], { ...filters, sworm: chosenSworm }), true)
   return (
     <section aria-labelledby="processes">
       <header>
-        <h2 id="processes">Processes</h2>
+        <h2 id="processes">{node === "" ? "Processes" : `Processes on ${node}`}</h2>
         <label>
           in{" "}
           <select value={sworm} onChange={({ currentTarget: { value } }) => selectSworm(value)}>
@@ -172,7 +202,9 @@ export const Processes = () => {
         </label>
       </header>
       <Loaded live={searchResults}>{(response) => <Results {...response} />}</Loaded>
-      {durableSworms.map(({ sworm }) => <SleepingProcesses key={sworm} sworm={sworm} text={text} />)}
+      {durableSworms.map(({ sworm }) => (
+        <SleepingProcesses key={sworm} sworm={sworm} text={text} after={query["asleepAfter"]} />
+      ))}
     </section>
   )
 }

@@ -117,6 +117,8 @@ export const inspection = fields({
   waiting: count,
   mailbox: list(fields({ message: text, from: nullable(text) })),
   views: texts,
+  restartErasesState: flag,
+  isRebalanced: flag,
   sends: omissible(fields({
     /** The number of pending sends. `oldest` lists the oldest of them. */
     pending: count,
@@ -184,6 +186,8 @@ const event = fields({
   sworm: text,
   /** For a move, the other node. For an event of a node, that node. */
   node: text,
+  /** For a change of a member, the boot of that member, which is the same in the reports of all nodes. Otherwise 0. */
+  boot: count,
   names: texts,
   detail: text
 })

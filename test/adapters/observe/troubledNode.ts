@@ -1,0 +1,33 @@
+/** A node that its variables configure, with 150 counters that have replicas, and 20 that have no snapshots. */
+import { Effect, Layer, Ref, Schema } from "effect"
+import { Rpc } from "effect/rpc"
+import process from "node:process"
+import { Process, Sworm } from "@sworm/sworm"
+import * as Setup from "@sworm/sworm/setup"
+
+const protocol = [Rpc.make("Add", { success: Schema.Int })] as const
+const Kept = Process.make("Kept", { state: Schema.Int, protocol })
+const Fleeting = Process.make("Fleeting", { state: Schema.Int, snapshot: false, protocol })
+class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Kept, Fleeting], durable: false }) {}
+
+const counter = {
+  init: () => Effect.succeed(0),
+  handlers: { Add: (_: void, { state }: { readonly state: Ref.Ref<number> }) => Ref.updateAndGet(state, (n) => n + 1) }
+}
+
+const callAll = Effect.gen(function* () {
+  const counters = yield* Counters
+  for (let at = 0; at < 150; at++) yield* counters.ensure(Kept, `kept-${at}`, {}).Add()
+  for (let at = 0; at < 20; at++) yield* counters.ensure(Fleeting, `fleeting-${at}`, {}).Add()
+  yield* Effect.log("All counters are called")
+})
+
+const App = Layer.effectDiscard(Effect.forkScoped(Effect.eventually(callAll))).pipe(
+  Layer.provide(Counters.layer),
+  Layer.provide([Counters.toLayer(Kept, counter), Counters.toLayer(Fleeting, counter)])
+)
+if (process.env["DATABASE_URL"] === undefined) {
+  await Setup.startWithoutDatabase(App, await Effect.runPromise(Setup.configWithoutDatabase))
+} else {
+  await Setup.start(App, await Effect.runPromise(Setup.config))
+}
