@@ -2,6 +2,7 @@
 import { Deferred, Effect, Schema, Stream } from "effect"
 import { HttpServerRequest } from "effect/http"
 import { Socket } from "effect/socket"
+import { SwormError } from "@sworm/sworm"
 import {
   type Command,
   Connection,
@@ -33,7 +34,7 @@ export const serveDevice = Effect.fnUntraced(function* (name: string) {
   const socket = yield* (yield* HttpServerRequest.HttpServerRequest).upgrade
   const [connections, sites, twins] = yield* Effect.all([Connections, Sites, Twins])
   const twin = twins.client(Twin, name)
-  const site = yield* twin.Connected() // fails for an unknown device, before the handshake
+  if (!(yield* twins.exists(name))) return yield* new SwormError.NotRegistered({ sworm: Twins.key, name })
   const [read, writer] = yield* Effect.all([Socket.readerString(socket), socket.writer])
   const send = (message: Downlink) => writer.write(JSON.stringify(message))
 
@@ -59,7 +60,11 @@ export const serveDevice = Effect.fnUntraced(function* (name: string) {
     // A reading waits for the twin, which may be waiting for the reply behind it.
     Stream.runDrain(Stream.mapEffect(frames, receive, { concurrency: 8, unordered: true })),
     Stream.runForEach(twins.follow(orders, name), send), // a view shows only what is stored
-    Stream.runForEach(sites.follow(share, site), (readingsPerHour) => send({ readingsPerHour })),
+    // This call comes after the adoption, because it waits behind commands that would otherwise go to the previous socket.
+    Effect.flatMap(
+      twin.Connected(),
+      (site) => Stream.runForEach(sites.follow(share, site), (readingsPerHour) => send({ readingsPerHour }))
+    ),
     Deferred.await(lost)
   ])
 }, Effect.scoped)

@@ -62,6 +62,21 @@ describe("examples/fleet", () => {
   )
 
   itVirtual(
+    "sends waiting commands to a new socket, while one still waits for the old socket",
+    () =>
+      inApp(Effect.gen(function* () {
+        const twin = yield* provision(A)
+        const mute = yield* connect(A)
+        yield* Effect.forkChild(twin.Command(BLINK))
+        yield* mute.untilHeard("blink")
+        const waiting = yield* Effect.forkChild(twin.Command({ id: "2", action: "beep" }))
+        const later = yield* connect(A)
+        yield* Effect.andThen(later.untilHeard("beep"), later.say({ done: "2", result: "ok" }))
+        same([yield* Fiber.join(waiting), mute.heard.join().includes("beep")], ["ok", false])
+      }))
+  )
+
+  itVirtual(
     "sends a command to the newest socket, and gets its reply although a reading is ahead of it",
     () =>
       inApp(Effect.gen(function* () {
