@@ -7,11 +7,20 @@ import { firstReportFilter } from "./eventHistory.ts"
 const CRASH_LOOP_MINUTES = 10
 const CRASH_LOOP_DEATHS = 3
 
+/** Omits the deaths after which the same boot has joined again. Such a node was only cut off, and has kept running. */
+const withoutFalseDeaths = (changes: ReadonlyArray<LoggedEvent>): ReadonlyArray<LoggedEvent> => {
+  const keyOf = ({ boot, node }: LoggedEvent): string => `${boot} ${node}`
+  const joins = Map.groupBy(changes.filter(({ kind }) => kind === "NodeJoined"), keyOf)
+  return changes.filter((change) =>
+    change.kind !== "NodeDied" || !joins.get(keyOf(change))?.some(({ untilMs }) => untilMs > change.untilMs)
+  )
+}
+
 /** Returns the changes that any node has logged since `sinceMs`, each once, the oldest first. */
-export const memberChangesOf = (nodes: ReadonlyArray<NodeRecord>, sinceMs = -Infinity): ReadonlyArray<LoggedEvent> =>
-  nodes.flatMap(({ events }) => events.filter(({ kind, untilMs }) => MEMBER_CHANGES.has(kind) && untilMs >= sinceMs))
-    .filter(firstReportFilter())
-    .sort((a, b) => a.atMs - b.atMs || a.boot - b.boot)
+const memberChangesOf = (nodes: ReadonlyArray<NodeRecord>, sinceMs = -Infinity): ReadonlyArray<LoggedEvent> =>
+  nodes.flatMap(({ events }) =>
+    withoutFalseDeaths(events.filter(({ kind, untilMs }) => MEMBER_CHANGES.has(kind) && untilMs >= sinceMs))
+  ).filter(firstReportFilter()).sort((a, b) => a.atMs - b.atMs || a.boot - b.boot)
 
 /** Returns the nodes whose records may be missing, because they don't respond, or have stopped since `sinceMs`. */
 export const nodesWithGaps = (nodes: ReadonlyArray<NodeRecord>, sinceMs?: number): ReadonlyArray<string> => {

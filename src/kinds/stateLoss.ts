@@ -60,9 +60,9 @@ interface BackupKeeper {
 const backupAtFailure = (keeper: BackupKeeper, process: LocalProcess, survivor: Survivor): Backup =>
   keeper.backupOf(process, process.snapshots && finalImage(process), survivor)
 
-/** Whether a crash would erase the state of a process, or its latest changes. A temporary process ends at a crash. */
+/** Whether a crash would erase the state of a process, or its latest changes. */
 export const crashErasesState = (keeper: BackupKeeper, process: LocalProcess): boolean =>
-  backupAtFailure(keeper, process, process.spec.restart === "temporary" ? "nothing" : "process") !== "complete"
+  backupAtFailure(keeper, process, "process") !== "complete"
 
 /**
  * Reports what a process is about to lose by a restart or a failure. The initial state is no loss, since `init` creates

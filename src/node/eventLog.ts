@@ -120,6 +120,8 @@ export class EventLog {
   addMemberChange(member: MemberRecord, before: MemberRecord | undefined): void {
     const { boot, cordoned = false, id, status } = member
     if (before !== undefined && before.boot !== boot) {
+      // A strict backend reports a restart again when the lease of the earlier boot expires.
+      if (this.#latestEntries.has(keyOf({ kind: "NodeJoined", node: id, boot, sworm: "" }))) return
       if (!isGone(before.status)) {
         this.addMemberChange({ ...before, status: before.status === "leaving" ? "left" : "dead" }, before)
       }

@@ -85,10 +85,10 @@ export class EventReporter {
     if (events.hasSubscribers) events.publish({ _tag: "Started", ref: { sworm, name, node: node.id, epoch } })
   }
 
-  /** Tells the operator that a process without snapshots has failed over. Its type has chosen this loss. */
+  /** Tells the operator that a process has failed over without a snapshot. Its type has accepted that risk. */
   stateGone(ref: ProcessRef): void {
     this.log.add("StateGone", ref.sworm, ref.name)
-    this.#parts.directory.history.recordEvent(ref, "its state is gone, because its type takes no snapshots")
+    this.#parts.directory.history.recordEvent(ref, "its state is gone, because it had no snapshot")
   }
 
   /** Counts a process that has come from another node. */

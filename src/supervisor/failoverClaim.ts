@@ -58,7 +58,9 @@ export const claimAfterFailover = (
   names.apply(sworm, name, { _tag: "Start", claim: countTakeover(core, process, first) })
   const ref = { sworm, name, node: process.node, epoch }
   report(core, ref, from, found, discards)
-  if (process.type.hasState && snapshots === undefined && restored === undefined) core.reports.stateGone(ref)
+  // An atomic process without a snapshot has acknowledged nothing. `report` covers resets and unreachable snapshots.
+  const hasNoSnapshot = found.state === undefined && found.report === undefined && discards === undefined
+  if (hasNoSnapshot && process.type.hasState && !process.isAtomic) core.reports.stateGone(ref)
 }
 
 /** Renews the optional fields of a claim. Its link records a failure, so that the linked processes restart. */

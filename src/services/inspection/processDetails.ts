@@ -29,8 +29,8 @@ export interface ProcessDetails {
   readonly views: ReadonlyArray<string> | undefined
   /** The pending sends and the senders of the process. Missing if it has neither, or if its node doesn't respond. */
   readonly sends: SendsSummary | undefined
-  /** Whether a restart would erase the state, or a part of it. Missing if the process sleeps, or its node doesn't respond. */
-  readonly restartErasesState?: boolean | undefined
+  /** What a restart would do to the process. Missing if the process sleeps, or its node doesn't respond. */
+  readonly restart?: Inspection["restart"] | undefined
   /** Whether rebalancing moves the process to its home. Missing if the process sleeps, or its node doesn't respond. */
   readonly isRebalanced?: boolean | undefined
 }
@@ -52,8 +52,11 @@ const inspect = (engine: InspectedParts, sworm: string, name: string): Inspectio
     waiting: queued.length,
     mailbox: queued.slice(0, MAX_MESSAGES).map(({ from, message }) => ({ message: message.tag, from: from?.name })),
     views: [...process?.type.declared.views.keys() ?? []],
-    restartErasesState: supervised !== undefined &&
-      crashErasesState(engine.kinds.of(supervised.hosted).exit, supervised),
+    restart: supervised?.spec.restart === "temporary"
+      ? "deletes"
+      : supervised !== undefined && crashErasesState(engine.kinds.of(supervised.hosted).exit, supervised)
+      ? "erases state"
+      : "keeps state",
     isRebalanced: home !== undefined && supervised?.hosted.redistribution === "active",
     sends: process === undefined ? undefined : sendsOf(engine.sends, process)
   }
@@ -77,11 +80,11 @@ export const makeDetails = (engine: InspectedParts): DetailsOf => {
       ? inspect(engine, sworm, slot.name)
       : yield* inspectOnHost(core, ref.node, sworm, slot.name)
     const waiting = inspection?.waiting ?? (yield* processReports.mailboxLength(sworm, slot.name, ref.node))
-    const { isRebalanced, mailbox, restartErasesState, sends, views } = inspection ?? {}
+    const { isRebalanced, mailbox, restart, sends, views } = inspection ?? {}
     // The summary of a durable process is requested from the node that runs it, since only that node knows the
     // process's current timers.
     const holderSummary = waiting !== undefined && directory.isStored(sworm) &&
       (yield* findSleepingName(engine, sworm, slot.name))
-    return { ...holderSummary || summary, waiting, mailbox, views, sends, restartErasesState, isRebalanced }
+    return { ...holderSummary || summary, waiting, mailbox, views, sends, restart, isRebalanced }
   })
 }

@@ -22,6 +22,7 @@ it.each([
   ["xc1 +c2 xc2 +c3 xc3 +c4", 11, []],
   ["xc1 +c2 xc2 +c3", 10, []],
   ["+c1 +d1 +e1 xc1 xd1 xe1 +c2", 10, []],
+  ["xc1 +c1 xc1 +c1 xc1 +c1", 10, []],
   ["-c1 +c2 -c2 +c3 -c3", 10, []]
 ])("After %s, the crash loops in minute %i are %j", (changes, minute, texts) => {
   expect(crashLoops(recordsOf(changes), minute * MINUTE_MS).map(({ text }) => text)).toEqual(texts)
@@ -30,5 +31,5 @@ it.each([
 it.each([[0, ["b", "c", "s"]], [1, ["c", "s"]], [2, ["s"]]])("Since minute %i, there are gaps of %j", (minute, ids) => {
   const silent = stub<NodeRecord>({ node: "s", isSilent: true, isGone: false, events: [] })
   const gone = stub<NodeRecord>({ node: "b", isSilent: true, isGone: true, events: [] })
-  expect(nodesWithGaps([...recordsOf("-b1 xc1 +c2 +d1"), silent, gone], minute * MINUTE_MS)).toEqual(ids)
+  expect(nodesWithGaps([...recordsOf("-b1 xc1 +c2 xd1 +d1"), silent, gone], minute * MINUTE_MS)).toEqual(ids)
 })

@@ -55,7 +55,7 @@ const findsAndWarns = Effect.fnUntraced(function* (page: Page) {
   yield* click(page, "Restart")
   yield* confirm(page, "loses no state", "Cancel")
   yield* click(page, "Move")
-  yield* confirm(page, "Rebalancing will move it back", "Move")
+  yield* confirm(page, "The next rebalancing will move it back", "Move")
   yield* goTo(page, "#/process/Counters/fleeting-0")
   yield* shows(page, "#process", "fleeting-0")
   yield* click(page, "Restart")

@@ -47,7 +47,7 @@ it.each([
 it("each restart of a member is a death and a join, also if its death wasn't noticed", () => {
   const log = new EventLog(() => 0)
   const boot = (boot: number) => stub<Parameters<typeof log.addMemberChange>[0]>({ id: "b", status: "alive", boot })
-  for (const before of [1, 2]) log.addMemberChange(boot(before + 1), boot(before))
+  for (const before of [1, 2, 2]) log.addMemberChange(boot(before + 1), boot(before))
   expect(log.since(0, true).map(({ boot, kind }) => `${kind} ${boot}`))
     .toEqual(["NodeDied 1", "NodeJoined 2", "NodeDied 2", "NodeJoined 3"])
 })

@@ -32,7 +32,7 @@ describe("the `explain` method of a sworm", () => {
       'started on "a"',
       'moved from "a" to "c"',
       'its node "c" died; started again on "a"',
-      "its state is gone, because its type takes no snapshots"
+      "its state is gone, because it had no snapshot"
     ])
     const [first] = history
     for (const [i, { atMs }] of history.entries()) {

@@ -6,7 +6,7 @@ import type { DrainProgress } from "../../../../src/Handoff.ts"
 import type { Condition, Conditions } from "../../../../src/services/inspection/conditions.ts"
 import type { OverviewResponse } from "../../responses.ts"
 import { Charts } from "./charts.tsx"
-import { Loaded, ProcessLink, Status } from "./components.tsx"
+import { Loaded, PartialHint, ProcessLink, Status } from "./components.tsx"
 import { Action } from "./confirm.tsx"
 import { countOf, formatMs } from "./format.ts"
 import { useLive } from "./liveData.ts"
@@ -73,6 +73,7 @@ export const Node = ({ id, minutes, overview }: NodeProps) => {
           <Period minutes={minutes} />
         </header>
         {node.isSilent && !isUnavailable ? <p class="hint">It does not respond</p> : null}
+        <PartialHint nodes={overview.partial.filter((node) => node === id)} what="measurements" />
         <Charts overview={overview} series={node.series} />
       </section>
       <section aria-labelledby="slow-messages">

@@ -93,18 +93,21 @@ const View = ({ name, sworm, view }: ProcessAddress & { readonly view: string })
 )
 
 const moveQuestion = ({ home, isRebalanced, name }: ProcessReport, target: string): string =>
-  `Move ${name} to ${target}?${isRebalanced && target !== home ? ` Rebalancing will move it back to ${home}.` : ""}`
+  `Move ${name} to ${target}?${
+    isRebalanced && target !== home ? ` The next rebalancing will move it back to ${home}.` : ""
+  }`
 
-const restartQuestion = ({ name, restartErasesState }: ProcessReport): string =>
-  restartErasesState === undefined
-    ? `Restart ${name}? Its node has not said whether this erases its state.`
-    : restartErasesState
-    ? `Restart ${name}? This erases its state, apart from what a snapshot has saved.`
-    : `Restart ${name}? It continues as after a crash, and loses no state.`
+const RESTART_CONSEQUENCES: Readonly<Record<NonNullable<ProcessReport["restart"]> | "unknown", string>> = {
+  "keeps state": "It continues as after a crash, and loses no state.",
+  "erases state": "This erases its state, apart from what a snapshot has saved.",
+  deletes: "It is temporary, so this deletes it and its state.",
+  unknown: "Its node has not said whether this erases its state."
+}
 
 /** Renders the buttons that move, restart and delete a process. */
 const Actions = ({ onDone, ...report }: ProcessReport & ProcessAddress & { readonly onDone: () => void }) => {
-  const { candidates, holder, name, restartErasesState, sworm } = report
+  const { candidates, holder, name, restart, status, sworm } = report
+  const isSupervised = status !== "adopted"
   const targets = candidates.map(({ node }) => node).filter((node) => node !== holder?.node).sort(compareNames)
   const [chosenNode, setChosenNode] = useState("")
   const target = targets.includes(chosenNode) ? chosenNode : targets[0]
@@ -114,7 +117,7 @@ const Actions = ({ onDone, ...report }: ProcessReport & ProcessAddress & { reado
   }
   return (
     <div class="actions">
-      {target === undefined ? null : (
+      {target === undefined || !isSupervised ? null : (
         <>
           <label>
             Move to{" "}
@@ -127,9 +130,10 @@ const Actions = ({ onDone, ...report }: ProcessReport & ProcessAddress & { reado
       )}
       <Action
         label="Restart"
-        question={restartQuestion(report)}
+        question={`Restart ${name}? ${RESTART_CONSEQUENCES[restart ?? "unknown"]}`}
         act={makeAction("restart")}
-        isDangerous={restartErasesState !== false}
+        isDangerous={restart !== "keeps state"}
+        disabled={!isSupervised}
       />
       <Action
         label="End"

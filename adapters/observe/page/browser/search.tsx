@@ -119,6 +119,7 @@ const SleepingProcesses = ({ after, sworm, text }: Query) => {
   return (
     <>
       <h3>Asleep in {sworm}</h3>
+      {names.length === 0 ? <p class="empty">All stored processes of this page are awake</p> : null}
       <ol class="list">
         {names.map(({ name }) => (
           <li key={name}>

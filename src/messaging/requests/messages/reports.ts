@@ -16,6 +16,7 @@ import {
   millis,
   nullable,
   omissible,
+  oneOf,
   pair,
   plain,
   text,
@@ -117,7 +118,7 @@ export const inspection = fields({
   waiting: count,
   mailbox: list(fields({ message: text, from: nullable(text) })),
   views: texts,
-  restartErasesState: flag,
+  restart: oneOf("keeps state", "erases state", "deletes"),
   isRebalanced: flag,
   sends: omissible(fields({
     /** The number of pending sends. `oldest` lists the oldest of them. */
