@@ -1,7 +1,7 @@
 /** An operation on a few names reads only those, and an operation on all names lets other work run. */
 import { describe, expect, it, vi } from "@effect/vitest"
 import { Memory, Process, Sworm } from "@sworm/sworm"
-import { Effect, Fiber, Layer, Stream } from "effect"
+import { Effect, Fiber, Layer, Option, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Directory } from "../../../../src/node/directory/directory.ts"
 import { WatcherIndex } from "../../../../src/node/directory/watcherIndex.ts"
@@ -94,6 +94,16 @@ it.live("a watch of many names lets changes happen while it reads, and reports e
     yield* Effect.andThen(items.register("last", Item, {}), Fiber.join(watching))
     expect(changeCount).toBeGreaterThan(1)
     expect(names).toEqual(new Set((yield* items.registered).map(({ name }) => name)))
+  }).pipe(Effect.provide(Live)))
+
+it.live("a plan for many names lets other work run, and describes the moment at which it began", () =>
+  Effect.gen(function* () {
+    const items = yield* withNames(5000)
+    const planning = yield* Effect.forkChild(items.plan({ with: [{ id: "other" }] }), { startImmediately: true })
+    expect(planning.pollUnsafe()).toBeUndefined()
+    yield* items.register("late", Item, {})
+    const { loads } = Option.getOrThrow(yield* Fiber.join(planning))
+    expect([...loads.values()].reduce((sum, load) => sum + load)).toBe(5000)
   }).pipe(Effect.provide(Live)))
 
 it("the index of watchers finds those of a name, its aliases and its prefixes", () => {
