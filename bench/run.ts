@@ -21,6 +21,7 @@ import { HOW_TO_INSTALL, isInstalled, peers } from "./yardsticks/packages.ts"
 const { values: flags } = parseArgs({
   options: {
     all: { type: "boolean", default: false },
+    help: { type: "boolean", default: false },
     json: { type: "boolean", default: false },
     quick: { type: "boolean", default: false },
     only: { type: "string" },
@@ -34,6 +35,13 @@ const { values: flags } = parseArgs({
 
 const say = (text: string): void => void process.stdout.write(`${text}\n`)
 const warn = (text: string): void => void process.stderr.write(`${text}\n`)
+
+if (flags.help) {
+  const manual = readFileSync(new URL("README.md", import.meta.url), "utf8")
+  say("npm run bench -- [OPTION]...")
+  for (const [, option, text] of manual.matchAll(/^\| `(--.+?)` \| (.+) \|$/gm)) say(`\n  ${option}\n      ${text}`)
+  process.exit(0)
+}
 
 const refuse = (text: string): never => {
   warn(text)
