@@ -10,7 +10,7 @@
  * During a session the lease is renewed, the watch delivers the changes of other nodes, and this node's changes are
  * written.
  */
-import { Cause, Deferred, Effect, Latch, Stream } from "effect"
+import { Cause, Deferred, Effect, Fiber, Latch, Stream } from "effect"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import { warn } from "../../util/log.ts"
 import { backOff } from "../../util/time/backOff.ts"
@@ -287,14 +287,16 @@ export class StoreSession {
     const verify = Effect.map(lossCheck.verify, (ownKeys) => ownKeys === "ended" ? this.end() : undefined)
     let watchCount = 0
     const followChanges = Effect.forever(
-      Effect.suspend(() => {
+      Effect.gen(function* () {
         mirror.stalled.closeUnsafe()
+        // A watch stalls when the store is slow, so the check of a restarted watch delays only its first batch.
+        const verified = watchCount === 0 ? Effect.void : Fiber.join(yield* Effect.forkChild(verify))
         const batches = store.watch(layout.watched, { from: mirror.deliveredRevision + 1, onReconnect: verify })
-        const following = Stream.runForEach(batches, (batch) => Effect.sync(() => mirror.apply(batch)))
+        const following = Stream.runForEach(batches, (batch) => Effect.map(verified, () => mirror.apply(batch)))
         const stalled = watchCount++ === 0
           ? mirror.stalled.await
-          : Effect.delay(mirror.stalled.await, RESTARTED_WATCH_MS)
-        return Effect.raceFirst(following, stalled).pipe(Effect.andThen(backOff(0)), Effect.andThen(verify))
+          : Effect.andThen(verified, Effect.delay(mirror.stalled.await, RESTARTED_WATCH_MS))
+        yield* Effect.andThen(Effect.raceFirst(following, stalled), backOff(0))
       }),
       { disableYield: true }
     )

@@ -223,9 +223,14 @@ describe("with evictOnSuspicion", () => {
   it("a living suspect learns of its eviction by its watch", async () => {
     const { b, cluster, evicts, fault } = await open(SUSPICIOUS)
     const revoked: Array<string | undefined> = []
-    cluster.intercept = (node) =>
+    cluster.intercept = (node, store) =>
       node === "b"
-        ? { txn: () => unreachable, revoke: (lease) => Effect.sync(() => void revoked.push(lease)) }
+        ? {
+          // Its writes would reveal the eviction, too. It reads only after its session has ended.
+          txn: (transaction) =>
+            transaction.then.some((step) => !("range" in step)) ? unreachable : store.txn(transaction),
+          revoke: (lease) => Effect.sync(() => void revoked.push(lease))
+        }
         : { revoke: () => unreachable }
     fault("reject")
     await evicts("b", 700)
