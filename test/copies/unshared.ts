@@ -3,7 +3,7 @@ type NamesByReason = Readonly<Record<string, ReadonlyArray<string>>>
 
 export const UNSHARED_STATE: NamesByReason = {
   "It is a cache or a buffer, which each copy can fill for itself.": [
-    "adapters/observe/eventHistory.ts descriptionCache",
+    "adapters/observe/eventHistory.ts descriptions",
     "adapters/room/host.ts sortedConnectionsOf",
     "adapters/sql/snapshotStore.ts lastSworm",
     "adapters/web/socketWrites.ts lastText",

@@ -1,7 +1,7 @@
 /** Devices whose sockets are adopted names, in a sworm whose hosts can also start the type as a process with a state. */
 import { Effect, Exit, Layer, Ref, Schema, Scope } from "effect"
 import { Rpc } from "effect/rpc"
-import { Process, Sworm } from "@sworm/sworm"
+import { type Placement, Process, Sworm } from "@sworm/sworm"
 import { EngineCluster, type NodeSettings } from "../engineCluster.ts"
 
 export const Device = Process.make("Device", {
@@ -14,14 +14,15 @@ export type DevicesClient = Sworm.SwormClient<typeof Device>
 export interface GatewayOptions {
   readonly backend: "strict" | "gossip"
   readonly ids?: ReadonlyArray<string>
+  readonly placement?: Placement.Placement
   readonly seed?: number
   readonly settings?: NodeSettings
 }
 
 export const FORGETFUL: NodeSettings = { forgetAfter: "5 seconds", tombAge: "2 seconds" }
 
-export const startGateways = async ({ backend, ids = ["a", "b", "c"], ...rest }: GatewayOptions) => {
-  class Devices extends Sworm.Service<Devices>()("Devices", { processes: [Device] }) {}
+export const startGateways = async ({ backend, ids = ["a", "b", "c"], placement, ...rest }: GatewayOptions) => {
+  class Devices extends Sworm.Service<Devices>()("Devices", { processes: [Device], placement }) {}
   const DeviceLayer = Devices.toLayer(Device, {
     init: () => Effect.succeed("a process"),
     handlers: { Who: (_, { state }) => Ref.get(state), Label: ({ label }, { state }) => Ref.set(state, label) }

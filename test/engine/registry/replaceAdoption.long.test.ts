@@ -1,6 +1,7 @@
 // The newest connection gets an adopted name, and the earlier holder learns of it.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Option } from "effect"
+import { Placement } from "@sworm/sworm"
 import { Device, socketOf, startGateways, who } from "./devices.ts"
 
 describe.each(["strict", "gossip"] as const)("an `adopt` with `replace`, on the %s backend", (backend) => {
@@ -41,7 +42,8 @@ describe.each(["strict", "gossip"] as const)("an `adopt` with `replace`, on the 
   it("notifies an owner that was cut off, even if its replacement has closed by then", async () => {
     const { cluster, lost, socket } = await open()
     const names = [..."defghi"]
-    for (const name of [...names, "kept"]) await cluster.get("a", socket(name, name).open)
+    for (const name of names) await cluster.get("a", socket(name, name).open)
+    await cluster.get("a", socketOf("kept", "kept").open)
     cluster.world.stores.change({ away: "refusing" }, { node: "a" })
     cluster.world.network.partition(["a"], ["b", "c"])
     for (const [at, name] of names.entries()) {
@@ -74,7 +76,7 @@ describe.each(["strict", "gossip"] as const)("an `adopt` with `replace`, on the 
 })
 
 it("with `replace`, the newest adoption keeps a name that both sides of a partition have adopted", async () => {
-  const cluster = await startGateways({ backend: "gossip" })
+  const cluster = await startGateways({ backend: "gossip", placement: Placement.keepAll() })
   // each name lists the nodes that adopt it, in their order
   const names = ["ac", "ca", "abac", "ccca"]
   const held = new Set<string>()
@@ -97,7 +99,7 @@ it("with `replace`, the newest adoption keeps a name that both sides of a partit
 })
 
 it("if both sides of a partition adopt a name without `replace`, the adoption with the highest epoch keeps it", async () => {
-  const cluster = await startGateways({ backend: "gossip" })
+  const cluster = await startGateways({ backend: "gossip", placement: Placement.keepAll() })
   await cluster.part(["a", "b"], ["c"])
   const { close, open } = socketOf("d", "closed")
   await cluster.get("c", (devices) => Effect.andThen(open(devices), close))
