@@ -98,8 +98,7 @@ const clientGroups: Readonly<Record<string, ReadonlyArray<string>>> = {
     "unregister",
     "unregisterAll"
   ],
-  "Lookups that include sleeping processes": ["exists", "list"],
-  "Lookups that omit sleeping processes": ["whereis", "entry", "registered", "select", "count", "keys"],
+  "Lookups": ["exists", "whereis", "entry", "list", "registered", "select", "count", "keys", "running"],
   "Watching for changes": ["monitor", "watch", "changes"],
   "Process groups": ["join", "leave", "members", "groups", "publish", "multicall"],
   "Keys and metadata": ["keyOf", "setMetadata", "updateMetadata", "meta", "putMeta", "deleteMeta"],
