@@ -1,9 +1,10 @@
-/** The history of a process says if a failover has erased its state. */
+/** The details of a process say if a restart would erase its state, and its history says if a failover has. */
 import { expect, it } from "@effect/vitest"
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
-import { Process, Sworm } from "@sworm/sworm"
+import { Membership, Process, Sworm } from "@sworm/sworm"
 import { TestCluster } from "@sworm/sworm/testing"
+import { nodeInternalsOf } from "../../../src/services/inspection/nodeInternals.ts"
 
 it.each(
   [
@@ -26,6 +27,8 @@ it.each(
   const explain = Counters.use((counters) => counters.explain("x"))
   return TestCluster.run(program, {}, function* (cluster) {
     yield* cluster.on("a", add)
+    const details = Membership.Membership.use((membership) => nodeInternalsOf(membership)!.details("Counters", "x"))
+    expect((yield* cluster.on("a", details))!.restart).toBe(isGone ? "erases state" : "keeps state")
     const { node } = (yield* cluster.on("a", explain)).holder!
     const survivor = node === "a" ? "b" : "a"
     yield* Effect.andThen(cluster.kill(node), cluster.advance("30 seconds"))

@@ -67,11 +67,13 @@ export const simulate = async (plan: Plan, verbose = false): Promise<Result> => 
   await history.audits()
   const { ledger, safes, world } = history
   const tally = new Tally()
-  const violations = plan.failovers !== undefined
+  // Clients on a node that fails to start record nothing, so the checkers would have nothing to judge.
+  const failedStarts = world.running.flatMap(({ machine }) =>
+    machine.warnings.filter((text) => text.startsWith("did not start:"))
+  )
+  const found = plan.failovers !== undefined
     ? failoverCheckers.flatMap(({ check, name }) => check(ledger, tally.judgeOf(name)))
     : [
-      // clients on a node that fails to start record nothing, so the checkers would have nothing to judge
-      ...world.running.flatMap(({ machine }) => machine.warnings.filter((text) => text.startsWith("did not start:"))),
       ...ledger.mismatches.slice(0, 1),
       ...checkers.flatMap(({ check, name }) =>
         [...ledger.accounts.values()].flatMap((account) => check(account, ledger, tally.judgeOf(name)))
@@ -81,6 +83,7 @@ export const simulate = async (plan: Plan, verbose = false): Promise<Result> => 
         [...safes?.records.safes.values() ?? []].flatMap((safe) => check(safe, tally.judgeOf(name)))
       )
     ]
+  const violations = [...failedStarts, ...found]
   return { violations, hash: world.trace.hash, trace: world.trace.lines, settledMs, counts: tally.counts }
 }
 
