@@ -172,7 +172,7 @@ export interface MessagesResponse {
   readonly minutes: number
   /** The nodes whose calls are not included, because those nodes don't respond. */
   readonly silent: ReadonlyArray<string>
-  /** Those nodes, and the nodes whose calls are missing because they have stopped in this period. */
+  /** The nodes whose calls may be missing, because they don't respond, or have stopped in this period. */
   readonly partial: ReadonlyArray<string>
   /** The messages, sorted by their total time in descending order. */
   readonly messages: ReadonlyArray<

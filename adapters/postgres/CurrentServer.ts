@@ -9,7 +9,7 @@ import type { PgRow } from "./TaggedSession.ts"
 
 const ROLES = ["primary", "read-only", "standby"] as const
 
-/** What a server is for a new session, from the most useful role to the least. */
+/** The role of a server, as a new session finds it. `ROLES` lists the most useful role first. */
 export type ServerRole = (typeof ROLES)[number]
 
 /** Queries the columns that `CurrentServer.admit` needs. */

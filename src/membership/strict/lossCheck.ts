@@ -18,7 +18,7 @@ export interface LossCheckParts {
 }
 
 /**
- * What a read of this node's own keys has shown. They are `"ahead"` if a write has been applied although its response was
+ * The status of this node's own keys in the store. They are `"ahead"` if a write has been applied although its response was
  * lost, and `"ended"` if the session is over, because the lease has ended or the store has lost writes.
  */
 export type OwnKeysStatus = "intact" | "ahead" | "ended"

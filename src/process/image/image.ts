@@ -47,7 +47,7 @@ export interface Attachments {
   readonly lastWrite?: PendingWrite | undefined
 }
 
-/** What a process knows about the unknown fields in the arrays of its state. */
+/** The unknown fields in the arrays of a process's state. */
 export interface CarriedFields {
   /** The elements of the last encoded state, with which the next change is compared. */
   readonly structs: StructsInArrays

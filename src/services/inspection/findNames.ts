@@ -90,7 +90,7 @@ class NameSearch {
     this.#node = node
     this.#lastOfPreviousPage = after && { rank: after[0], slot: { name: after[1], sworm: after[2] } }
     this.#limit = limit
-    // One more match shows whether there is a next page.
+    // The search keeps one match beyond the limit, which shows whether there is a next page.
     this.#bestMatches = new BestMatches(limit + 1)
   }
 
