@@ -185,7 +185,8 @@ const make = Effect.fnUntraced(function* (
     limits,
     yield* Effect.context<never>()
   )
-  yield* Effect.addFinalizer(() => withShutdownClock(sockets.close))
+  const closeSockets = withShutdownClock(sockets.close)
+  yield* Effect.addFinalizer(() => closeSockets)
   const isOnLoopback = server !== undefined && options.advertise === undefined && isLoopback(server.bound.host)
   const transport = { ...yield* Relaying.make(node.id, sockets), machine: machineId(), isOnLoopback, deathProofs }
   const { discovery = Discovery.seeds(peersOfEnvironment() ?? []) } = options
@@ -197,7 +198,8 @@ const make = Effect.fnUntraced(function* (
   server?.accept((socket, from, tlsProblem) => sockets.accept(socket, from, tlsProblem))
   return Context.make(Node.Node, node).pipe(
     Context.add(ProgramMemory, makeReadMemory()),
-    Context.add(ProgramEnd, yield* programEnd),
+    // An exit resets open connections, and a peer would then take a node that has left for a dead one.
+    Context.add(ProgramEnd, yield* programEnd(closeSockets)),
     Context.add(Transport, transport),
     Context.add(
       Discovery.Discovery,

@@ -10,15 +10,17 @@ export const OwnsSignals: Context.Reference<boolean> = /* @__PURE__ */ Context.R
   defaultValue: () => false
 })
 
-/** The exit code reports the signal, because the program's own work and its other layers were cut short. */
-const delayProgramEnd: DelayProgramEnd = (leave) =>
-  closeOnSignals("unless handled", (signal) => {
-    process.exitCode ??= exitCodeOf(signal)
-    return leave()
+/**
+ * Returns the value of `ProgramEnd` for a node that is built in this context. `disconnect` runs after the node has left,
+ * and before the program exits. A node in virtual time ignores real signals.
+ */
+export const programEnd = (disconnect: Effect.Effect<void>): Effect.Effect<DelayProgramEnd | undefined> =>
+  Effect.map(Effect.context<never>(), (context) => {
+    if (!isInRealTime(context) || Context.get(context, OwnsSignals)) return undefined
+    return (leave) =>
+      closeOnSignals("unless handled", (signal) => {
+        // The exit code reports the signal, because the program's own work and its other layers were cut short.
+        process.exitCode ??= exitCodeOf(signal)
+        return leave().finally(() => Effect.runPromiseWith(context)(disconnect))
+      })
   })
-
-/** The value of `ProgramEnd` for a node that is built in this context. A node in virtual time ignores real signals. */
-export const programEnd: Effect.Effect<DelayProgramEnd | undefined> = Effect.map(
-  Effect.context<never>(),
-  (context) => isInRealTime(context) && !Context.get(context, OwnsSignals) ? delayProgramEnd : undefined
-)

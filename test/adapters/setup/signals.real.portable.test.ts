@@ -8,7 +8,7 @@ import { join } from "node:path"
 import process from "node:process"
 import { fileURLToPath } from "node:url"
 import * as Setup from "../../../adapters/setup/mod.ts"
-import { Membership } from "../../../mod.ts"
+import { Membership, Transport } from "../../../mod.ts"
 import { currentRuntimeName, findRuntime } from "../../../scripts/runtimes.ts"
 import { orUndefined } from "../../../src/util/orUndefined.ts"
 import { freePort, until } from "../../examples/server.ts"
@@ -33,6 +33,9 @@ const startPair = async (way: string, launch: Launch = (command) => command) => 
   writeFileSync(file, "")
   const listen = `127.0.0.1:${await freePort()}`
   const peer = await Setup.startWithoutDatabase(countersRecording(() => {}), { listen, signals: false })
+  const closeReasons: Array<string> = []
+  const transport = await peer.run(Transport.Transport.useSync((service) => service))
+  transport.subscribe({ up: () => {}, down: (_, reason) => void closeReasons.push(reason), unreachable: () => {} })
   const { argsFor, command } = findRuntime(currentRuntimeName)!
   const [program, ...args] = launch([command, ...argsFor(PROGRAM, [way, listen, file])])
   const child = spawn(program!, args)
@@ -57,6 +60,9 @@ const startPair = async (way: string, launch: Launch = (command) => command) => 
       status = members.find(({ id }) => id === "child")?.status ?? "left"
     }
     expect([status, await peer.sworm(Counters).client(Counter, "one").Add()], output).toEqual(["left", 2])
+    // A program that exits with open connections may reset them, and the peer would then lose the announcement.
+    await until("the end of the connection", () => transport.peers().length === 0, () => output)
+    expect(closeReasons).toContain("the node is leaving")
   }
   const signal = (name: string): void => void process.kill(pid, name)
   return { closeTerminal: () => child.kill("SIGKILL"), ended, expectHandoff, progress, recorded, signal }
