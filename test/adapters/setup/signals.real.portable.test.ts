@@ -1,5 +1,6 @@
 // However a program runs its node, the node hands its processes over before a signal ends the program.
 import { describe, expect, onTestFinished } from "vitest"
+import { Effect, Option } from "effect"
 import { spawn, spawnSync } from "node:child_process"
 import { once } from "node:events"
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs"
@@ -34,7 +35,7 @@ const startPair = async (way: string, launch: Launch = (command) => command) => 
   const listen = `127.0.0.1:${await freePort()}`
   const peer = await Setup.startWithoutDatabase(countersRecording(() => {}), { listen, signals: false })
   const closeReasons: Array<string> = []
-  const transport = await peer.run(Transport.Transport.useSync((service) => service))
+  const transport = Option.getOrThrow(await peer.run(Effect.serviceOption(Transport.Transport)))
   transport.subscribe({ up: () => {}, down: (_, reason) => void closeReasons.push(reason), unreachable: () => {} })
   const { argsFor, command } = findRuntime(currentRuntimeName)!
   const [program, ...args] = launch([command, ...argsFor(PROGRAM, [way, listen, file])])
