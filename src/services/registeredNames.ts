@@ -15,6 +15,7 @@ import { compareText } from "../protocol/rules/ids.ts"
 import type { Entry, FoundRef, Query, RegisteredLookups } from "../Registry.ts"
 import { Unavailable } from "../SwormError.ts"
 import { immediate } from "../util/effect/effectInternals.ts"
+import { mapInSlices, sortInSlices } from "../util/pacing/timeSlicing.ts"
 import type { EngineParts } from "./engine.ts"
 import { cannotWait, readSleepingName } from "./inspection/sleepingNames.ts"
 
@@ -142,12 +143,13 @@ const select = (
     collectRegistered(engine.core.parts.directory, sworm, query, matchingEntry),
     (listing) => Stream.runCollect(Stream.filter(Stream.map(listing, matchingEntry), Predicate.isNotUndefined))
   )
-  return Effect.map(matches, (entries) => entries.sort((a, b) => compareText(a.ref.name, b.ref.name)))
+  return Effect.flatMap(matches, (entries) => sortInSlices(entries, (a, b) => compareText(a.ref.name, b.ref.name)))
 }
 
 export const registeredLookupsOf = (engine: EngineParts): RegisteredLookups => {
   const { directory } = engine.core.parts
-  const refs = (sworm: string, group?: string) => Effect.map(select(engine, sworm, { group }), (all) => all.map(refOf))
+  const refs = (sworm: string, group?: string) =>
+    Effect.flatMap(select(engine, sworm, { group }), (all) => mapInSlices(all, refOf))
   const groupsIn = (listing: Stream.Stream<RegisteredName, Unavailable>): Effect.Effect<Set<string>, Unavailable> =>
     Stream.runFold(
       Stream.flattenIterable(Stream.map(listing, ({ groups }) => groups)),

@@ -6,18 +6,11 @@ import type { Entry, Query } from "../../Registry.ts"
 import type { ProcessRef } from "../../SwormError.ts"
 import type { Directory } from "./directory.ts"
 import { addCount } from "../../util/addCount.ts"
+import { sortInSlices } from "../../util/pacing/timeSlicing.ts"
 import { entryOf, type NameSlot } from "./nameSlot.ts"
 import { collectNames, type NameRange } from "./scanNames.ts"
 
 const byName = (a: ProcessRef, b: ProcessRef): number => compareText(a.name, b.name)
-
-/** Yields the slot and the effective claim of each process that runs on a living node. */
-export function* runningNames(directory: Directory, sworm: string): Generator<readonly [NameSlot, Held]> {
-  for (const slot of directory.slots(sworm)) {
-    const { top } = slot
-    if (top !== undefined && !directory.isGone(top.section)) yield [slot, top]
-  }
-}
 
 /** Collects the results of `pick` for the processes in a range that run on living nodes. */
 export const collectRunning = <A>(
@@ -34,7 +27,7 @@ export const collectRunning = <A>(
 
 /** Returns all running processes, or the members of one group. */
 export const runningRefs = (directory: Directory, sworm: string, group?: string): Effect.Effect<Array<ProcessRef>> =>
-  Effect.map(collectRunning(directory, sworm, { group }, (slot) => slot.ref), (refs) => refs.sort(byName))
+  Effect.flatMap(collectRunning(directory, sworm, { group }, (slot) => slot.ref), (refs) => sortInSlices(refs, byName))
 
 export const selectRunning = (
   directory: Directory,
@@ -48,7 +41,7 @@ export const selectRunning = (
     const entry = entryOf(slot, top)
     return where === undefined || where(entry) ? entry : undefined
   })
-  return Effect.map(matches, (entries) => entries.sort((a, b) => byName(a.ref, b.ref)))
+  return Effect.flatMap(matches, (entries) => sortInSlices(entries, (a, b) => byName(a.ref, b.ref)))
 }
 
 /** Counts the sworm's names on one node, or on all living nodes. */

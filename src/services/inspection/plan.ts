@@ -1,7 +1,7 @@
 /** Simulates a change of the nodes or of the placement, without changing any state. */
 import { Effect } from "effect"
 import type { Core } from "../../node/core.ts"
-import { runningNames } from "../../node/directory/runningNames.ts"
+import { collectRunning } from "../../node/directory/runningNames.ts"
 import type { Candidate, Placement } from "../../Placement.ts"
 import { hash32 } from "../../protocol/rules/hash.ts"
 import { nodeOf } from "../../protocol/rules/ids.ts"
@@ -79,11 +79,9 @@ export const plan = Effect.fnUntraced(
       return true
     }
     const unplaced: Array<readonly [name: string, from: string]> = []
-    // The list is copied, so that the plan describes one moment.
-    yield* inSlices([...runningNames(directory, sworm)], ([{ name }, { claim, section }]) => {
+    yield* collectRunning(directory, sworm, {}, ({ name }, { claim, section }) => {
       const from = nodeOf(section)
-      if (claim.spec === undefined || cordonedIds.has(from)) return
-      if (!place(name, from)) unplaced.push([name, from])
+      if (claim.spec !== undefined && !cordonedIds.has(from) && !place(name, from)) unplaced.push([name, from])
     })
     // The processes that found no node are tried again, since the simulated moves may have made room.
     const homeless: Array<string> = []

@@ -6,6 +6,7 @@ import { STORE_ADVICE } from "../../node/storeFailures.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { Method, type ReplyOf, type RequestKind } from "../../messaging/requests/table.ts"
 import type { Child } from "../../Supervisor.ts"
+import { inSlices, mapInSlices } from "../../util/pacing/timeSlicing.ts"
 
 const REQUEST_TIMEOUT_MS = 1000
 /**
@@ -77,17 +78,17 @@ export const makeProcessReportCollector = ({ parts, reports }: Core): ProcessRep
       holdUp: whyBlocked(process)
     }
   }
-  const nonRunningProcesses = (sworm: string): ReadonlyArray<readonly [name: string, status: Child["status"]]> => {
-    const entries: Array<readonly [string, Child["status"]]> = []
-    for (const process of processes.of(sworm)) {
+  const nonRunningProcesses = (sworm: string): Effect.Effect<ReplyOf<typeof Method.statuses>> => {
+    const entries: Array<readonly [name: string, status: Child["status"]]> = []
+    const addUnlessRunning = (process: LocalProcess): void => {
       const status = statusOf(process)
-      if (status !== "running" && entries.push([process.name, status]) === MAX_LISTED_PROCESSES) break
+      if (status !== "running" && entries.length < MAX_LISTED_PROCESSES) entries.push([process.name, status])
     }
-    return entries
+    return Effect.as(inSlices(processes.of(sworm), addUnlessRunning), entries)
   }
   requests.answer(Method.mailbox, ({ name, sworm }) => Exit.succeed(reportOn(sworm, name).waiting))
   requests.answer(Method.testimony, ({ name, sworm }) => Exit.succeed(reportOn(sworm, name)))
-  requests.answer(Method.statuses, ({ sworm }) => Exit.succeed(nonRunningProcesses(sworm)))
+  requests.answer(Method.statuses, ({ sworm }) => nonRunningProcesses(sworm))
 
   const requestWithFallback = <Body, Reply, Else>(
     nodeId: string,
@@ -131,7 +132,8 @@ export const makeProcessReportCollector = ({ parts, reports }: Core): ProcessRep
       return { status: holderReport?.status, holdUp: holderReport?.holdUp, accounts }
     }),
     withReportedStatuses: Effect.fnUntraced(function* (sworm, children) {
-      const nodes = new Set(children.map(({ ref }) => ref.node))
+      const nodes = new Set<string>()
+      yield* inSlices(children, ({ ref }) => void nodes.add(ref.node))
       const holders = (yield* reachableMembers).filter(({ id }) => nodes.has(id))
       if (holders.length === 0) return children
       const statusesAt = ({ id }: MemberRecord) =>
@@ -140,7 +142,7 @@ export const makeProcessReportCollector = ({ parts, reports }: Core): ProcessRep
           (nonRunningProcesses) => [id, new Map(nonRunningProcesses)] as const
         )
       const byNode = new Map(yield* Effect.forEach(holders, statusesAt, { concurrency: MAX_QUERIED_NODES }))
-      return children.map((child) => {
+      return yield* mapInSlices(children, (child) => {
         const status = byNode.get(child.ref.node)?.get(child.ref.name)
         return status === undefined || child.status !== "running" ? child : { ...child, status }
       })

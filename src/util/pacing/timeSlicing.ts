@@ -44,6 +44,31 @@ export const mapInSlices = <A, B>(items: ReadonlyArray<A>, make: (item: A) => B)
     return runSlice() ? Effect.as(runSlicesWithYields(runSlice), results) : Effect.succeed(results)
   })
 
+/** A stable merge sort, which pauses after each slice of work. */
+function* sorting<A>(items: ReadonlyArray<A>, compare: (a: A, b: A) => number): Generator<void, Array<A>> {
+  yield
+  if (items.length <= SLICE_SIZE) return items.toSorted(compare)
+  const left = yield* sorting(items.slice(0, items.length >> 1), compare)
+  const right = yield* sorting(items.slice(left.length), compare)
+  if (compare(left.at(-1)!, right[0]!) <= 0) return left.concat(right)
+  const merged: Array<A> = []
+  let [inLeft, inRight] = [0, 0]
+  while (inLeft < left.length && inRight < right.length) {
+    merged.push(compare(left[inLeft]!, right[inRight]!) <= 0 ? left[inLeft++]! : right[inRight++]!)
+    if (merged.length % (10 * SLICE_SIZE) === 0) yield
+  }
+  return merged.concat(left.slice(inLeft), right.slice(inRight))
+}
+
+/** Returns a sorted copy of the items, and yields to other fibers if there are more than `SLICE_SIZE`. */
+export const sortInSlices = <A>(items: ReadonlyArray<A>, compare: (a: A, b: A) => number): Effect.Effect<Array<A>> =>
+  Effect.suspend(() => {
+    if (items.length <= SLICE_SIZE) return Effect.succeed(items.toSorted(compare))
+    const steps = sorting(items, compare)
+    let sorted: Array<A> | void
+    return Effect.map(runSlicesWithYields(() => (sorted = steps.next().value) === undefined), () => sorted!)
+  })
+
 /**
  * Runs an effect for each item concurrently, and yields to other fibers after starting each slice. `onBegun` is called
  * once all effects have begun, or the whole operation is interrupted.

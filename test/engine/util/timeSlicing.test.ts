@@ -1,8 +1,32 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber, Latch } from "effect"
-import { forkInSlices, inSlices, makeRescan, SLICE_SIZE } from "../../../src/util/pacing/timeSlicing.ts"
+import { forkInSlices, inSlices, makeRescan, SLICE_SIZE, sortInSlices } from "../../../src/util/pacing/timeSlicing.ts"
 
 const numbers = (count: number): Array<number> => Array.from({ length: count }, (_, i) => i)
+
+describe("a sort in time slices", () => {
+  const orders: Record<string, (at: number) => number> = {
+    "sorted": (at) => at,
+    "reversed": (at) => -at,
+    "scattered, with equal keys": (at) => (at * 7919) % 101
+  }
+  for (const [order, keyAt] of Object.entries(orders)) {
+    for (const count of [0, SLICE_SIZE, SLICE_SIZE + 1, 100 * SLICE_SIZE + 3]) {
+      it.effect(`equals a stable sort, and does little work in each slice: ${count} items, ${order}`, () =>
+        Effect.gen(function* () {
+          const items = numbers(count)
+          let [comparisons, mostComparisons] = [0, 0]
+          yield* Effect.forkChild(Effect.forever(Effect.andThen(Effect.yieldNow, Effect.sync(() => comparisons = 0))))
+          const sorted = yield* sortInSlices(items, (a, b) => {
+            mostComparisons = Math.max(mostComparisons, ++comparisons)
+            return keyAt(a) - keyAt(b)
+          })
+          assert.deepStrictEqual(sorted, items.toSorted((a, b) => keyAt(a) - keyAt(b)))
+          assert.isBelow(mostComparisons, 40 * SLICE_SIZE)
+        }))
+    }
+  }
+})
 
 describe("an iteration that is divided into time slices", () => {
   it.effect("visits each item once and in order, and yields to other fibers in between", () =>

@@ -96,7 +96,7 @@ it.live("a watch of many names lets changes happen while it reads, and reports e
     expect(names).toEqual(new Set((yield* items.registered).map(({ name }) => name)))
   }).pipe(Effect.provide(Live)))
 
-it.live("a plan for many names lets other work run, and describes the moment at which it began", () =>
+it.live("a plan for many names lets other work run, and begins from the loads of that moment", () =>
   Effect.gen(function* () {
     const items = yield* withNames(5000)
     const planning = yield* Effect.forkChild(items.plan({ with: [{ id: "other" }] }), { startImmediately: true })
