@@ -10,7 +10,7 @@ import { figureOf, headlines } from "./families.ts"
 import { workloads } from "./goals.ts"
 import { cellsOfRounds, COLUMNS, loadAverages, loadResults } from "./incidents/results.ts"
 import { type Line, PUBLISHED } from "./measure.ts"
-import { MAIN_RUNS, quotedRuns, readmeRows, type Row } from "./quoted.ts"
+import { MAIN_RUNS, quotedRuns, type ReadmeRows, readmeRows, type Row } from "./quoted.ts"
 import { loadRun, type Run, RUN_NAMES, type RunName } from "./results.ts"
 
 const at = (path: string): URL => new URL(`../${path}`, import.meta.url)
@@ -85,10 +85,11 @@ export const figureTable = (run: Run, rows: ReadonlyArray<Row>): string =>
   )
 
 /** The figure of Sworm and that of its yardstick, on Node. */
-const comparedCells = (run: Run, id: string): Cells =>
-  (["value", "yardstickValue"] as const).flatMap((field) =>
+const comparedCells = (run: Run, { hasNoPeer, id }: ReadmeRows["rows"][number]): Cells => {
+  const cells = (field: "value" | "yardstickValue"): Cells =>
     cellsOf(run, id, (line) => line[field] === undefined ? undefined : amount(line[field], line.unit), ["node"])
-  )
+  return [...cells("value"), ...hasNoPeer ? ["Not measured"] : cells("yardstickValue")]
+}
 
 /**
  * The last rows of the README's comparison, and their machines. The first mark is at the end of the row before them, since
@@ -96,7 +97,7 @@ const comparedCells = (run: Run, id: string): Cells =>
  */
 const readmeFigures = (): string => {
   const lines = readmeRows.flatMap(({ rows, run }) =>
-    rows.map(({ id, what }) => `| ${[what, ...comparedCells(loadRun(run), id)].join(" | ")} |`)
+    rows.map((row) => `| ${[row.what, ...comparedCells(loadRun(run), row)].join(" | ")} |`)
   )
   const notes = readmeRows.map(({ about, run }) => `- ${about}.\n  Measured on ${loadRun(run).machine}.`)
   return [...lines, "", "The figures are from `npm run bench`, on Node:", "", ...notes].join("\n")

@@ -143,19 +143,25 @@ export const MAIN_RUNS: ReadonlyArray<RunName> = ["core", "reference", "entities
 export interface ReadmeRows {
   readonly run: RunName
   readonly about: string
-  readonly rows: ReadonlyArray<Row>
+  /** `hasNoPeer` marks a figure that the run doesn't measure for effect/cluster. */
+  readonly rows: ReadonlyArray<Row & { readonly hasNoPeer?: true }>
 }
 
 /** The README compares Sworm with effect/cluster, and shows the cases in which either is ahead. */
 export const readmeRows: ReadonlyArray<ReadmeRows> = [{
   run: "core",
   about:
-    "The first three figures are of three nodes with 1,000 processes. Sworm uses gossip and replicates each change, whereas " +
+    "The first four figures are of three nodes with 1,000 processes. Sworm uses gossip and replicates each change, whereas " +
     "effect/cluster keeps no copy, and has shortened timings",
   rows: [
     { id: "core.call", what: "Calls to another node, 100 callers" },
     { id: "core.start", what: "Starts with a first call, 100 callers" },
-    { id: "core.failover", what: "Failover after a kill" }
+    { id: "core.failover", what: "Failover after a kill on the same machine" },
+    {
+      id: "core.failover.unproved",
+      what: "Failover without a proof of death, as when a machine is lost",
+      hasNoPeer: true
+    }
   ]
 }, {
   run: "reference",

@@ -3,20 +3,24 @@ import { readFileSync } from "node:fs"
 import { join } from "node:path"
 import { root } from "./run.ts"
 
-const start = ["install", "start", "concepts", "coming-from"]
-const core = ["processes", "calls", "timers", "registry", "supervisor", "membership", "handoff", "layers", "testing"]
+const basics = ["install", "start", "concepts", "processes", "calls"]
+const services = ["registry", "supervisor", "membership", "handoff", "layers"]
 
 /** The introductory pages, whose examples have type hovers. */
-export const mainPath: ReadonlyArray<string> = [...start, ...core]
+export const mainPath: ReadonlyArray<string> = [...basics, ...services, "timers", "testing", "coming-from"]
+
+/** The section whose pages suffice to build and deploy a product. The sidebar numbers them. */
+export const COURSE = "Build and deploy in ten pages"
 
 /** The pages of each section, in the order of reading. */
 export const contents: Readonly<Record<string, ReadonlyArray<string>>> = {
-  "Start": start,
-  "Core": core,
-  "Backends": ["backends", "gossip", "postgres", "custom-backend"],
-  "Durable data": ["state", "migrations", "collections", "projections", "sends", "workflows", "recipes"],
+  [COURSE]: [...basics, "state", "sends", "testing", "backends", "deploy"],
+  "The four services": [...services, "coming-from"],
+  "More about processes": ["timers", "migrations", "recipes"],
+  "Durable data": ["collections", "projections", "workflows"],
+  "Backends": ["gossip", "postgres", "custom-backend"],
   "Web": ["browsers", "logins", "frameworks", "rooms", "yjs", "devices"],
-  "Operate": ["deploy", "upgrading", "security", "operate", "backups", "troubleshooting"],
+  "Operate": ["upgrading", "security", "operate", "backups", "troubleshooting"],
   "Reference": [
     "guarantees",
     "process-reference",
@@ -30,8 +34,8 @@ export const contents: Readonly<Record<string, ReadonlyArray<string>>> = {
   ]
 }
 
-/** The sections that the sidebar shows expanded. They suffice to run a cluster. */
-export const openSections: ReadonlyArray<string> = ["Start", "Core", "Backends"]
+/** The sections that the sidebar shows expanded. */
+export const openSections: ReadonlyArray<string> = [COURSE, "The four services"]
 
 export const textOf = (page: string): string => readFileSync(join(root, "docs", `${page}.md`), "utf8")
 

@@ -3,7 +3,7 @@ import { type DefaultTheme, defineConfig, type Plugin } from "vitepress"
 import { anchorOf } from "../../scripts/anchors.ts"
 import { apiSections, routeOf } from "../../scripts/apiModules.ts"
 import { writeLlmsText } from "../../scripts/llms.ts"
-import { contents, openSections, titleOf } from "../../scripts/manual.ts"
+import { contents, COURSE, openSections, titleOf } from "../../scripts/manual.ts"
 import { withProjectLinks } from "../../scripts/pages.ts"
 import { siteBase } from "../../scripts/siteBase.ts"
 import { enrichGuide } from "./guides.ts"
@@ -23,7 +23,7 @@ const page = (text: string, link: string): Item => ({ text, link })
 const using: Array<Item> = Object.entries(contents).map(([text, pages]) => ({
   text,
   collapsed: !openSections.includes(text),
-  items: pages.map((name) => page(titleOf(name).split(":")[0]!, `/${name}`))
+  items: pages.map((name, at) => page(`${text === COURSE ? `${at + 1}. ` : ""}${titleOf(name).split(":")[0]}`, `/${name}`))
 }))
 
 /** The API's modules, in the sections of the manual. */
@@ -115,6 +115,11 @@ export default defineConfig({
         ]
       }
     ],
+    notFound: {
+      title: "PAGE NOT FOUND",
+      quote: "The manual has no page at this address. Check the address, or use the search above.",
+      linkText: "Go to the home page"
+    },
     outline: [2, 3],
     // the first that fits: "/" fits all
     sidebar: {

@@ -1,6 +1,7 @@
 // Configures the site's search. VitePress sends the functions of `miniSearch` to the browser as text, so these functions
 // can't use anything else from this file.
 import type { DefaultTheme } from "vitepress"
+import { errorSections } from "../../scripts/errorSections.ts"
 import { siteBase } from "../../scripts/siteBase.ts"
 
 /** Ranks the guides first, then the reference, and last the pages that use the same words for other things. */
@@ -15,14 +16,27 @@ const boostOf = (id: string): number =>
     ? 0.6
     : 1
 
-/** The ids of the search index begin with the site's base, whose length has to be part of the function's text. */
-const boostDocument = new Function("id", `return (${boostOf})(id.slice(${siteBase.length - 1}))`) as typeof boostOf
+/**
+ * The name of an error gets a second term, which begins with `ERROR_MARK`. No prefix or typo of an ordinary word can match that
+ * term, so only a question that contains the name is led to the error's section.
+ */
+const ERROR_MARK = "#####"
+
+const sectionsByTerm = Object.fromEntries([...errorSections()].map(([name, section]) => [ERROR_MARK + name, section]))
+
+/** The ids of the search index begin with the site's base. */
+const boostDocument = new Function(
+  "id",
+  "term",
+  `const path = id.slice(${siteBase.length - 1})
+  return (${JSON.stringify(sectionsByTerm)})[term] === path ? 1000 : (${boostOf})(path)`
+) as typeof boostOf
 
 /** An underscore doesn't end a word, so that `register_name` differs from "register a name". */
 const tokenize = (text: string): Array<string> => text.split(/[^\p{L}\p{N}_]+/u)
 
 /** Drops the filler words of a question, and removes English endings, so that "deleting" finds "delete". */
-const processTerm = (term: string): string | undefined => {
+const stemOf = (term: string): string | undefined => {
   const word = term.toLowerCase()
   const fillers =
     "a an and are be can do does for how i if in is it its my of on or s should t that the to use what with"
@@ -30,11 +44,17 @@ const processTerm = (term: string): string | undefined => {
   return word.replace(/(?<=...)ie[sd]$/, "y").replace(/(?<=..[^su])s$/, "").replace(/(?<=....)(ing|ed|e)$/, "")
 }
 
+const processTerm = new Function(
+  "term",
+  `const stem = (${stemOf})(term)
+  return ${JSON.stringify([...errorSections().keys()])}.includes(term) ? [stem, "${ERROR_MARK}" + term] : stem`
+) as (term: string) => string | Array<string> | undefined
+
 /** Only long words may have a typo. Otherwise, "Swarm" would find every page that says "Sworm". */
-const fuzzy = (term: string): number | false => term.length > 5 && 0.2
+const fuzzy = (term: string): number | false => term.length > 5 && !term.startsWith("#") && 0.2
 
 /** A question that names the library must not find each metric and variable that begins with `sworm_`. */
-const prefix = (term: string): boolean => term !== "sworm"
+const prefix = (term: string): boolean => term !== "sworm" && !term.startsWith("#")
 
 const asPlainCode = (code: string): string =>
   `<pre><code>${code.trimEnd().replaceAll("&", "&#x26;").replaceAll("<", "&#x3C;")}</code></pre>`

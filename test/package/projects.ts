@@ -39,7 +39,7 @@ export const fromCloneInProject = (code: string): string =>
 
 /** The README's commands that begin with these programs. `run` lacks the port. */
 const readmeCommandsOf = (installer: string, runner: string): Record<"install" | "run" | "test", string> => ({
-  install: new RegExp(`^${installer} .*`, "m").exec(blocksOf("README.md", "Install")[0]!)![0],
+  install: new RegExp(`^${installer} .*`, "m").exec(blocksOf("README.md", "Install").join(""))![0],
   run: new RegExp(`\`(${runner} [^\`]*main\\.ts) 4101\``).exec(readme)![1]!,
   test: new RegExp(`Run it with .*\`(${runner} [^\`]*)\``).exec(readme)![1]!
 })

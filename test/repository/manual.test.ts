@@ -1,8 +1,8 @@
 // The manual stays short, its main path teaches one setup, and its code fits the page.
-import { readdirSync } from "node:fs"
+import { readdirSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 import { describe, expect, it } from "vitest"
-import { contents, mainPath, textOf } from "../../scripts/manual.ts"
+import { contents, COURSE, mainPath, textOf } from "../../scripts/manual.ts"
 import { root } from "../../scripts/run.ts"
 import { findSnippets } from "../../scripts/snippets.ts"
 
@@ -19,6 +19,12 @@ const TOO_WIDE = /^.{81}/u
 describe("the manual", () => {
   it("has each page once in its table of contents", () => {
     expect(["index", ...Object.values(contents).flat()].sort()).toEqual(pages.toSorted())
+  })
+
+  it("begins with the ten pages that the README lists", () => {
+    const [, documentation = ""] = readFileSync(join(root, "README.md"), "utf8").split("## Documentation")
+    const listed = [...documentation.matchAll(/^\| \[.*?\]\(docs\/(.+?)\.md\)/gm)].map(([, page]) => page)
+    expect([Object.keys(contents)[0], listed.length, listed]).toEqual([COURSE, 10, contents[COURSE]])
   })
 
   it("has at most 80 columns in its code blocks", () => {

@@ -236,6 +236,24 @@ needing(onNode).describe("the site", () => {
     }
   }, LOOK_MS)
 
+  needing(withChromium).it("shows the labels of a diagram at 12 pixels or more on a phone", async () => {
+    const page = await open("/concepts", { width: 390 })
+    await page.until(`document.querySelector(".vp-doc img") && [...document.images].every((image) => image.complete)`)
+    const scales = await page.evaluate<ReadonlyArray<number>>(
+      `[...document.querySelectorAll(".vp-doc img")].map((image) => image.width / image.naturalWidth)`
+    )
+    assert.isAtLeast(15 * Math.min(...scales), 12)
+    assert.deepStrictEqual(await page.overflow(), [])
+  }, LOOK_MS)
+
+  it("has a copy button for each install line of the home page", () => {
+    const blocks = built("index").split('class="copy"').slice(1).map((part) => part.split("</pre>")[0]!)
+    const lineCounts = blocks.filter((block) => block.includes("../sworm")).map((block) =>
+      block.split('class="line"').length - 1
+    )
+    assert.deepStrictEqual(lineCounts, [1, 1, 1])
+  })
+
   const resultsFor = async (words: string): Promise<ReadonlyArray<string>> => {
     const page = await open("/start", {})
     await page.until(isAlive)
@@ -288,12 +306,27 @@ needing(onNode).describe("the site", () => {
     ["How does Sworm differ from effect/cluster?", "/coming-from"],
     ["deactivate", "/state"],
     ["sharding", "/handoff"],
-    ["rebalance", "/handoff"]
+    ["rebalance", "/handoff"],
+    ["How do I accept a WebSocket from a device?", "/devices"],
+    ["accept sockets of devices", "/devices"]
   ] as const
   for (const [term, path] of terms) {
     needing(withChromium).it(`finds ${path} first for "${term}"`, async () => {
       const results = await resultsFor(term)
       assert.strictEqual(results[0]!.split("#")[0], path, results.join(" "))
+    }, LOOK_MS)
+  }
+
+  const errors = [
+    ["Why does my call fail with OutcomeUnknown after a deploy?", "/troubleshooting#a-call-fails"],
+    ["I get a Timeout when I register a timer", "/troubleshooting#a-call-fails"],
+    ["register throws NameTaken", "/troubleshooting#a-registration-fails"],
+    ["What does the alert QuorumLost mean?", "/troubleshooting#conditions"],
+    ["how to handle StaleToken in a handler", "/api/sworm/namespaces/SwormError#staletoken"]
+  ] as const
+  for (const [question, section] of errors) {
+    needing(withChromium).it(`finds the error first for "${question}"`, async () => {
+      assert.strictEqual((await resultsFor(question))[0], section)
     }, LOOK_MS)
   }
 

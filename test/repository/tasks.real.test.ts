@@ -94,6 +94,7 @@ it.each(["/", "/sworm/"])(
   async (base) => {
     const folder = folderWith({
       "index.html": "home",
+      "404.html": "not found",
       "recipes.html": "recipes",
       "recipes/old.html": "",
       "api/index.html": "api"
@@ -104,11 +105,11 @@ it.each(["/", "/sworm/"])(
     onTestFinished(() => second.close())
     expect(addressOf(second)).toMatch(new RegExp(`^http://127\\.0\\.0\\.1:\\d+${base}$`))
     const responses = await Promise.all(["", "recipes", "api/", "none"].map((path) => fetch(addressOf(second) + path)))
-    expect(await Promise.all(responses.map((one) => one.ok ? one.text() : one.status))).toEqual([
-      "home",
-      "recipes",
-      "api",
-      404
+    expect(await Promise.all(responses.map(async (one) => [one.status, await one.text()]))).toEqual([
+      [200, "home"],
+      [200, "recipes"],
+      [200, "api"],
+      [404, "not found"]
     ])
   }
 )
