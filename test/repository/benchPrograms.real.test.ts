@@ -8,7 +8,14 @@ import { join } from "node:path"
 import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest"
 import { startDelayingProxy } from "../../bench/stored/distant.ts"
 import { type Program, runInTurns } from "../../bench/turns.ts"
+import { runScript } from "../../scripts/run.ts"
 import { currentRuntimeName, findRuntime, findRuntimes, type Runtime } from "../../scripts/runtimes.ts"
+
+it("the benchmark lists its options for --help", async () => {
+  const { code, output } = await runScript("bench/run.ts", ["--help"], { capture: true })
+  expect(code, output).toBe(0)
+  for (const option of ["--only", "--runtime", "--save"]) expect(output).toContain(`\n  ${option}`)
+}, 60_000)
 
 describe("benchmark programs that take turns", { timeout: 60_000 }, () => {
   const folder = mkdtempSync(join(tmpdir(), "sworm-turns-"))
