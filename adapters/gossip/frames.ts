@@ -60,8 +60,11 @@ export type SyncMessage =
     readonly awaited: boolean
     readonly floor: number
   }
-  /** Acknowledges that the sender has stored the receiver's own section up to this version. */
-  | { readonly _tag: "Stored"; readonly version: number }
+  /**
+   * Acknowledges that the sender has stored the receiver's section up to this version. The message names the section's boot,
+   * because the transport delivers it to whichever boot has the receiver's id by then.
+   */
+  | { readonly _tag: "Stored"; readonly boot: number; readonly version: number }
   /** Confirms that the sender's state has the same hash as the receiver's. */
   | { readonly _tag: "Same"; readonly hash: number }
 
@@ -96,7 +99,7 @@ export const encodeSync = (message: SyncMessage): ReadonlyArray<unknown> => {
         message.awaited
       ]
     case "Stored":
-      return [3, message.version]
+      return [3, message.version, message.boot]
     case "Same":
       return [4, message.hash]
   }
@@ -127,7 +130,7 @@ export const decodeSync = (input: unknown): SyncMessage => {
         awaited: asFlag(message[4])
       }
     case 3:
-      return { _tag: "Stored", version: asCount(message[1]) }
+      return { _tag: "Stored", version: asCount(message[1]), boot: asCount(message[2]) }
     case 4:
       return { _tag: "Same", hash: asCount(message[1]) }
     default:

@@ -149,7 +149,7 @@ const anyValue = Schema.Union([
 const anySync: Schema.Codec<SyncMessage> = Schema.Union([
   Schema.TaggedStruct("Hash", { hash: int(0, 0xffffffff) }),
   Schema.TaggedStruct("Same", { hash: int(0, 0xffffffff) }),
-  Schema.TaggedStruct("Stored", { version: count })
+  Schema.TaggedStruct("Stored", { boot: count, version: count })
 ])
 
 const anyUpdate = Schema.Struct({

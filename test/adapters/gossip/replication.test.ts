@@ -48,7 +48,7 @@ const deltas = (section: string, from: number, to: number, fields: Partial<Messa
   ...fields
 })
 
-const stored = (version: number): SyncMessage => ({ _tag: "Stored", version })
+const stored = (version: number, boot = 1): SyncMessage => ({ _tag: "Stored", boot, version })
 
 const summaryOf = (message: SyncMessage): string => {
   if (message._tag === "Stored") return `Stored ${message.version}`
@@ -217,12 +217,24 @@ describe("an acknowledgement", () => {
     expect(take()).toEqual(["b: Stored 3"])
   })
 
-  it("doesn't reach a later connection, whose peer may have restarted", () => {
-    const { hear, node, pass, take } = nodeWith(["b", "c"])
-    for (const id of ["b", "c"]) hear(id, deltas(`1/${id}`, 0, 1))
+  it("names the boot whose writes it confirms, although the peer has restarted meanwhile", () => {
+    const { hear, node, pass, sent } = nodeWith(["b"])
+    hear("b", deltas("1/b", 0, 2))
+    node.linkDown(peerOf("b"))
     node.linkUp({ ...peerOf("b"), boot: 2 })
-    pass(20)
-    expect(take()).toEqual(["b: Digest", "c: Stored 1"])
+    sent.length = 0
+    pass(1000)
+    expect(sent).toEqual([["b", stored(2, 1)]])
+  })
+
+  it("confirms no write of another boot of its receiver", () => {
+    const { hear, node, push } = nodeWith(["b"])
+    push("x")
+    const outcome = begin(node.stored(1, "test"))
+    hear("b", stored(28, 0))
+    expect(outcome()).toBe("Waiting")
+    hear("b", stored(1))
+    expect(outcome()).toBe("Success")
   })
 
   it("is replaced by a digest if the writes follow a gap", () => {
