@@ -21,9 +21,18 @@ export const CUT_OFF_ADVICE: string =
   "restore the network, or start those nodes again with their ids or addresses. If you have confirmed that their " +
   "machines have stopped, run sworm forget for each of them. The process then starts without the state that they had"
 
-export const describeLostQuorum = ({ kind, sworm, unreachableIds }: LostQuorum, self: string): string => {
-  const named = unreachableIds.slice(0, MAX_NAMED_MEMBERS).map((id) => `"${id}"`).join(", ")
-  const unnamedCount = unreachableIds.length - MAX_NAMED_MEMBERS
-  return `"${sworm}" has lost its ${kind === "lost majority" ? "majority" : "quorum"}, and runs no process on ` +
-    `"${self}", which can't reach ${named}${unnamedCount > 0 ? ` and ${unnamedCount} more` : ""}`
+const listOf = (ids: ReadonlyArray<string>): string => {
+  const named = ids.slice(0, MAX_NAMED_MEMBERS).map((id) => `"${id}"`).join(", ")
+  return ids.length > MAX_NAMED_MEMBERS ? `${named} and ${ids.length - MAX_NAMED_MEMBERS} more` : named
 }
+
+export const describeLostQuorum = ({ kind, sworm, unreachableIds }: LostQuorum, self: string): string =>
+  `"${sworm}" has lost its ${kind === "lost majority" ? "majority" : "quorum"}, and runs no process on ` +
+  `"${self}", which can't reach ${listOf(unreachableIds)}`
+
+/** This node can't tell whether the missing nodes had crashed, or were cut off and kept running until they ended. */
+export const describeEndedMajority = (sworm: string, endedIds: ReadonlyArray<string>): string =>
+  `"${sworm}" continues without the states in the memory of ${
+    listOf(endedIds)
+  }. If that side kept running behind a network ` +
+  "partition before it ended, the changes that it has acknowledged in that time are lost, and have to be repeated"

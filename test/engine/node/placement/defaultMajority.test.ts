@@ -111,6 +111,47 @@ describe("in a partition on gossip,", { timeout: TIMEOUT_MS }, () => {
     })
   })
 
+  it.each([1, 2, 3])("a minority acknowledges nothing after nodes have restarted with their ids: seed %i", (seed) => {
+    const lists = makeLists({ placement: Placement.rendezvous, redistribution: "active" })
+    const names = Array.from({ length: 12 }, (_, at) => `w${at}`)
+    return TestCluster.run(
+      lists.program,
+      { database: false, nodes: ["a", "b", "c", "d", "e"], seed },
+      function* (cluster) {
+        yield* lists.appendToAll(cluster, "a", names, 1)
+        yield* Effect.andThen(cluster.deploy(lists.program), cluster.advance("10 seconds"))
+        const hasReplicaInMajority = (name: string) =>
+          Effect.map(
+            cluster.client(lists.Lists, "a").explain(name),
+            ({ keptBy }) => !keptBy.some((id) => "cd".includes(id))
+          )
+        const cutOff = yield* Effect.filter(names, hasReplicaInMajority)
+        yield* Effect.andThen(cluster.partition(["a", "b", "e"], ["c", "d"]), cluster.advance("500 millis"))
+        const onMinority = cutOff.map((name) => Effect.isSuccess(lists.append(cluster, "c", name, 2)))
+        expect(yield* Effect.all(onMinority, { concurrency: "unbounded" })).toEqual(cutOff.map(() => false))
+      }
+    )
+  })
+
+  it.each([["ends", 1], ["returns", 0]] as const)(
+    "the stopped side warns of lost changes if the other side %s: %i times",
+    (fate, count) => {
+      const lists = makeLists()
+      return TestCluster.run(lists.program, { database: false, nodes: ["a", "b"] }, function* (cluster) {
+        yield* lists.append(cluster, "a", "one@a", 1)
+        yield* Effect.andThen(cluster.partition(["a"], ["b"]), cluster.advance("15 seconds"))
+        yield* lists.append(cluster, "a", "one@a", 2)
+        if (fate === "ends") yield* cluster.kill("a")
+        yield* cluster.heal
+        if (fate === "ends") yield* cluster.add("a")
+        yield* cluster.advance("20 seconds")
+        expect(yield* lists.append(cluster, "b", "one@a", 3)).toEqual(fate === "ends" ? [1, 3] : [1, 2, 3])
+        const isReport = (line: string): boolean => line.includes(`continues without the states in the memory of "a"`)
+        expect(cluster.warnings.filter(isReport)).toHaveLength(count)
+      })
+    }
+  )
+
   it("a singleton on a strict backend needs only its lease, and no majority", () => {
     const { counts, program } = countInstances((run) => Sworm.singleton("one", run))
     return TestCluster.run(program, { backend: "etcd", database: false }, function* (cluster) {
