@@ -63,7 +63,7 @@ export class SnapshotReplication {
   /** The selected replicas of each process, with the list of hosts that they were selected from. */
   readonly #selectedReplicas = new WeakMap<LocalProcess, readonly [ReadonlyArray<Host>, ReadonlyArray<SectionId>]>()
 
-  /** Replicates states to new replicas after a change of members. */
+  /** Replicates states to new replicas after a change of the members or the hosts. */
   readonly look: () => void
   /** Replicates the states that have too few replicas. */
   readonly #addMissingReplicas: () => void

@@ -18,10 +18,14 @@ import { type ClaimId, claimId, nodeOf } from "../protocol/rules/ids.ts"
 import { includesState, withMergedInstance } from "../protocol/rules/snapshots.ts"
 import { reportClaimedTimers, reportUndecoded } from "./droppedStates.ts"
 import { mergeInstance } from "./mergeInstance.ts"
+import { RECALL_RETRY_MS } from "./replicaRequests.ts"
 import type { SnapshotMerger } from "./snapshotMerger.ts"
 
 /** The maximum number of losers for which a survivor remembers the search for their snapshots. */
 const MAX_SEARCHES = 64
+
+/** How long that search waits for a replica that counts as dead. */
+const REUNION_WAIT_MS = 1000
 
 /** Resolves the conflicts between instances in memory. */
 export class StateMerges implements Conflicts {
@@ -104,7 +108,12 @@ export class StateMerges implements Conflicts {
     const searches = this.#snapshotSearches.get(process) ?? new Map<ClaimId, boolean>()
     if (searches.has(id)) return undefined
     this.#snapshotSearches.set(process, new Map([...searches].slice(-MAX_SEARCHES)).set(id, false))
-    return this.#merger.merge(slot, [], section)
+    // The sides of a partition reconnect one link at a time, so the loser's replicas may still count as dead here.
+    const replicas = extrasOf(claim).replicas?.nodes ?? []
+    const isReunited = (): boolean => !replicas.some((replica) => this.#core.parts.members.isGone(replica))
+    const awaitReplicas = Effect.repeat(Effect.sleep(RECALL_RETRY_MS), { until: isReunited })
+    const search = () => this.#merger.merge(slot, [], section)
+    return isReunited() ? search() : Effect.andThen(Effect.timeoutOption(awaitReplicas, REUNION_WAIT_MS), search)
   }
 
   /** Returns the decoding error of the loser's state, if the merge needs that state. */
