@@ -304,7 +304,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     id: "left-member-awaited",
     what: "a name goes on waiting for a dead member to stop after that has turned out to have left",
     rule: "H20",
-    edits: edit(fence, "      this.#emitAwaitedRemovals()\n      this.#logLosses()", "      this.#logLosses()"),
+    edits: edit(fence, "      this.#emitAwaitedRemovals()\n      this.#lossLog.update(", "      this.#lossLog.update("),
     test: ["test/simulation/simulation.test.ts", "a bug that a simulation once"]
   },
   {

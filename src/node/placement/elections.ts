@@ -14,6 +14,7 @@ import type { LocalProcesses } from "../../process/localProcesses.ts"
 import { bootOf, compareText, nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import {
   compareVersions,
+  isQuorumOf,
   nextVersion,
   stampOf,
   supports,
@@ -172,7 +173,18 @@ export class Elections {
     )
     const joining = members.view().active.map(sectionOf)
       .filter((member) => isHost(member) === true && electorate.fateOf(member) === "mayRun")
-    return [...new Set([...staying, ...joining])].sort(bySeniority)
+    // A new host can't confirm a silence that began before its start. Beside a silent voter, it therefore gets a vote only if
+    // the responsive voters remain a quorum. Otherwise the dead boots of one crash loop could outvote all healthy hosts.
+    const isSilent = (voter: SectionId): boolean =>
+      members.isGone(voter) || members.member(nodeOf(voter))?.status === "suspect"
+    const responsive = new Set(staying.filter((voter) => !isSilent(voter)))
+    const wanted = new Set(staying)
+    for (const host of joining) {
+      const isHarmless = responsive.size === staying.length ||
+        isQuorumOf(hosted.placement.survives!, [...new Set([...wanted, host])].sort(bySeniority), responsive)
+      if (isHarmless) wanted.add(host)
+    }
+    return [...wanted].sort(bySeniority)
   }
 
   /**

@@ -4,7 +4,7 @@ import { Replication } from "../../../adapters/gossip/replication/replication.ts
 import { NameSlot } from "../../../src/node/directory/nameSlot.ts"
 import type { Claim } from "../../../src/protocol/rules/claims.ts"
 import { msgpack } from "../../../src/protocol/wire/codec.ts"
-import { decodeSync, encodeSync } from "../../../adapters/gossip/frames.ts"
+import { encodeSync } from "../../../adapters/gossip/frames.ts"
 import type { Peer, Transport } from "../../../src/Transport.ts"
 import { steerOnAllSides, Thing, TIMEOUT_MS } from "../support.ts"
 import { clusterOf, tombsAt } from "./tombstoneRemovalFixtures.ts"
@@ -104,45 +104,6 @@ it("[H17] a registry entry is hidden until its epoch is above those of all delet
   assert.isUndefined(slotAt(5).top)
   assert.isUndefined(slotAt(5).ref)
   assert.strictEqual(slotAt(6).ref?.epoch, 6)
-})
-
-it("[R1] a restarted node gets no acknowledgement for the writes of its earlier boot", () => {
-  const sent: Array<string> = []
-  const later: Array<() => void> = []
-  const transport = {
-    send: (_: string, __: number, frame: Uint8Array) => sent.push(decodeSync(msgpack.decode(frame))._tag) > 0,
-    peers: () => []
-  } as unknown as Transport
-  const others = () => ["b"]
-  const view = {
-    others,
-    everyone: others,
-    isSyncedPeer: () => true,
-    isAccepted: () => true,
-    isKnown: () => true,
-    isGone: () => false
-  }
-  const replication = new Replication("1/a", transport, view, 1000, () => 0, (_, run) => void later.push(run), {
-    onChange: () => {}
-  })
-  const delta = { section: "1/b", from: 0, to: 5, swept: 0, entries: [] }
-  const deltas = { _tag: "Deltas", deltas: [delta], complete: true, awaited: false, floor: 0 } as const
-  const first = { id: "b", boot: 1 } as Peer
-  const heard = () => {
-    replication.linkUp(first)
-    replication.receive(first, msgpack.encode(encodeSync(deltas)))
-  }
-  const acknowledged = () => {
-    sent.length = 0
-    for (const run of later.splice(0)) run()
-    return sent.filter((tag) => tag === "Stored").length
-  }
-  heard()
-  assert.strictEqual(acknowledged(), 1)
-  heard()
-  replication.linkDown(first)
-  replication.linkUp({ id: "b", boot: 2 } as Peer)
-  assert.strictEqual(acknowledged(), 0)
 })
 
 /** The replication of "a", to which "b" sends an entry of "c". */

@@ -164,6 +164,29 @@ describe("in a partition on gossip,", { timeout: TIMEOUT_MS }, () => {
   })
 })
 
+it.each([[2, 1000], [3, 1000], [3, 7000], [5, 1000]])(
+  "of %i hosts, one that crashes every %i ms and returns with a new id never stops the others",
+  { timeout: TIMEOUT_MS },
+  (count, upMs) => {
+    const lists = makeLists()
+    return TestCluster.run(
+      lists.program,
+      { database: false, nodes: [..."abcde"].slice(0, count) },
+      function* (cluster) {
+        yield* lists.append(cluster, "a", "one@a", 1)
+        for (let crash = 0; crash < 6; crash++) {
+          yield* cluster.kill(cluster.nodes.at(-1)!)
+          yield* Effect.andThen(cluster.add(`new${crash}`), cluster.advance(upMs))
+        }
+        yield* cluster.advance("20 seconds")
+        expect(yield* lists.append(cluster, "a", "one@a", 2)).toEqual([1, 2])
+        expect(yield* lists.append(cluster, "a", "two@new5", 1)).toEqual([1])
+        expect(yield* cluster.nodeOf(lists.Lists, "two@new5")).toBe("new5")
+      }
+    )
+  }
+)
+
 it.each([
   Placement.keepMajority(),
   Placement.keepOldest(),
