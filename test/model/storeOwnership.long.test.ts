@@ -47,6 +47,12 @@ describe("the model of a name that its row owns", { timeout: 120_000 }, () => {
     raisesFloorAfterLoss: [
       1,
       `${start}; the database loses its last commits; a finds the new server; ${start}; epoch 1 follows epoch 1`
+    ],
+    searchesRowsAfterLoss: [
+      1,
+      "a sends the statement; b joins; a acquires epoch 1; a begins init; a serves; the standby catches up; a moves it to b; " +
+      "the database loses its last commits; a finds the new server; the lease of b ends; " +
+      "no node starts the registered process again"
     ]
   }
 

@@ -6,7 +6,8 @@
  * died. A node stops before its lease ends, and may then get a new lease under the same id.
  *
  * The engine doesn't follow this design: there, the backend owns each name. The model leaves out gossip, aliases, and
- * the deploy in which a sworm becomes durable.
+ * the deploy in which a sworm becomes durable. Of a failover, it checks only that one begins. A lookup that asks the owner
+ * waits for the end of `init`, and so needs no step.
  */
 import { type Exploration, shortestHistory, type Step } from "./shortestHistory.ts"
 
@@ -27,6 +28,8 @@ export interface OwnershipRules {
   readonly waitsForOldServer: boolean
   /** A node's announcement of a new server raises the floor above the epochs that the old server may have lost. */
   readonly raisesFloorAfterLoss: boolean
+  /** A node that finds a new server searches all owned rows, since a lost move has left its row with the former owner. */
+  readonly searchesRowsAfterLoss: boolean
 }
 
 export const ownershipRules: OwnershipRules = {
@@ -37,7 +40,8 @@ export const ownershipRules: OwnershipRules = {
   searchesRows: true,
   lookupAsksOwner: true,
   waitsForOldServer: true,
-  raisesFloorAfterLoss: true
+  raisesFloorAfterLoss: true,
+  searchesRowsAfterLoss: true
 }
 
 /** How often each event may happen. Node `a` has a lease from the start, and `b` too if there are three nodes. */
@@ -99,6 +103,8 @@ interface State {
   readonly row: Row | undefined
   /** The row on the standby. */
   readonly standby: Row | undefined
+  /** Whether the standby has the present registration. */
+  readonly isOnStandby: boolean
   readonly server: number
   readonly statements: ReadonlyArray<Statement>
   readonly floor: number
@@ -178,7 +184,12 @@ function* acquisitionSteps(rules: OwnershipRules, state: State, at: number): Gen
 function* releaseSteps(rules: OwnershipRules, state: State, at: number, instance: Instance): Generator<Step<State>> {
   if (state.left.releases === 0 || !isOwnerOfRow(state, at)) return
   const closed = withNode(spend(state, "releases"), at, { instance: undefined })
-  const deleted = { ...closed, row: { owner: NOBODY, epoch: instance.epoch, isDeleted: true }, isRegistered: false }
+  const deleted = {
+    ...closed,
+    row: { owner: NOBODY, epoch: instance.epoch, isDeleted: true },
+    isRegistered: false,
+    isOnStandby: false
+  }
   if (instance.phase === "first init") {
     const fault = instance.isSeen === true
       ? { fault: "the lookup has returned a process that was never registered" }
@@ -227,7 +238,11 @@ const withRaisedFloor = (state: State): State => ({ ...state, floor: state.grant
 
 function* nodeSteps(rules: OwnershipRules, state: State, at: number): Generator<Step<State>> {
   const { hasLease, instance, members, server } = state.nodes[at]!
-  const afterLoss = rules.raisesFloorAfterLoss && server !== state.server ? withRaisedFloor(state) : state
+  const afterLoss = server === state.server ? state : {
+    ...rules.raisesFloorAfterLoss ? withRaisedFloor(state) : state,
+    isFailingOver: state.isFailingOver || instance !== undefined ||
+      (rules.searchesRowsAfterLoss && state.row?.isDeleted === false)
+  }
   if (!hasLease) {
     const joined = { hasLease: true, members: leasesOf(state).with(at, true), server: state.server }
     if (state.left.joins > 0) yield [`${NAMES[at]} joins`, withNode(spend(afterLoss, "joins"), at, joined)]
@@ -239,8 +254,7 @@ function* nodeSteps(rules: OwnershipRules, state: State, at: number): Generator<
     yield [`the lease of ${NAMES[at]} ends`, stop(after, at, { hasLease: false })]
   }
   if (server !== state.server) {
-    const after = { ...afterLoss, isFailingOver: state.isFailingOver || instance !== undefined }
-    yield [`${NAMES[at]} finds the new server`, stop(after, at, { server: state.server })]
+    yield [`${NAMES[at]} finds the new server`, stop(afterLoss, at, { server: state.server })]
   }
   if (!rules.asksAfterRead && `${members}` !== `${leasesOf(state)}`) {
     yield [`${NAMES[at]} receives the members`, withNode(state, at, { members: leasesOf(state) })]
@@ -255,15 +269,22 @@ function* databaseSteps(state: State): Generator<Step<State>> {
     yield ["the row is swept", { ...withRaisedFloor(state), row: undefined }]
   }
   if (left.losses === 0 || row === standby) return
-  yield ["the standby catches up", { ...state, standby: row }]
-  const lost = { ...spend(state, "losses"), row: standby, server: server + 1, isRegistered: false }
+  yield ["the standby catches up", { ...state, standby: row, isOnStandby: state.isRegistered }]
+  const lost = {
+    ...spend(state, "losses"),
+    row: standby,
+    server: server + 1,
+    isRegistered: state.isRegistered && state.isOnStandby
+  }
   yield ["the database loses its last commits", lost]
 }
 
-const violationOf = ({ fault, isFailingOver, isRegistered, nodes }: State): string | undefined => {
+const violationOf = ({ fault, isFailingOver, isRegistered, nodes, server }: State): string | undefined => {
   const running = [...NAMES].filter((_, at) => (nodes[at]?.instance?.phase ?? "granted") !== "granted")
   if (running.length > 1) return `${running.join(" and ")} both run the process`
-  const isOrphan = isRegistered && !isFailingOver && nodes.every(({ instance }) => instance === undefined)
+  const isServerKnown = nodes.some((node) => node.server === server)
+  const isOrphan = isServerKnown && isRegistered && !isFailingOver &&
+    nodes.every(({ instance }) => instance === undefined)
   return fault ?? (isOrphan ? "no node starts the registered process again" : undefined)
 }
 
@@ -274,6 +295,7 @@ export const exploreOwnership = (rules: OwnershipRules, world: OwnershipWorld): 
       nodes: members.map((hasLease) => ({ hasLease, members, server: 0 })),
       row: undefined,
       standby: undefined,
+      isOnStandby: false,
       server: 0,
       statements: [],
       floor: 0,
