@@ -1,6 +1,7 @@
 // Serves the built site. VitePress's own `preview` command listens on all interfaces, and crashes if its port is taken.
 import { existsSync, readFileSync } from "node:fs"
 import { join } from "node:path"
+import { unescape } from "node:querystring"
 import { type Plugin, preview, type PreviewServer } from "vite"
 
 /** Responds to an unknown address with the site's own page, as hosts of static sites do. */
@@ -9,7 +10,7 @@ const notFoundPage = (folder: string): Plugin => ({
   // This middleware runs after Vite has mapped a clean URL to its file, and before Vite serves that file.
   configurePreviewServer: ({ middlewares }) => () =>
     middlewares.use(({ url = "" }, response, next) => {
-      const [path = ""] = url.split("?")
+      const path = unescape(url.split("?")[0]!)
       if (path.endsWith(".html") && existsSync(join(folder, path))) return next()
       response.writeHead(404, { "content-type": "text/html" }).end(readFileSync(join(folder, "404.html")))
     })
