@@ -137,8 +137,14 @@ export const makeHandOffAll = (
       hasNewMember(core) &&
       (remainingProcesses().some((process) => mayMove(process) && wouldLoseState(process)) ||
         swormsWithParkedStates().length > 0)
-    /** Whether a process has no target only because a dead member may still be running, which is known within seconds. */
+    /**
+     * Whether a dead member may still be running, which is known within seconds, and until then the other hosts need this
+     * node's vote, or a process has no target.
+     */
     const awaitsDeadMembers = (): boolean =>
+      processes.sworms().some((hosted) =>
+        (sworm ?? hosted.id) === hosted.id && core.quorum.isNeededToOutvote(hosted)
+      ) ||
       remainingProcesses().some((process) =>
         mayMove(process) && core.quorum.awaitsDeadMembers(process.hosted) &&
         core.hosts.of(process.sworm, process.type.name).length > 0

@@ -173,11 +173,9 @@ export class Elections {
     )
     const joining = members.view().active.map(sectionOf)
       .filter((member) => isHost(member) === true && electorate.fateOf(member) === "mayRun")
-    // A new host can't confirm a silence that began before its start. Beside a silent voter, it therefore gets a vote only if
+    // A new host needs several seconds before it can confirm a silence. Beside a silent voter, it therefore gets a vote only if
     // the responsive voters remain a quorum. Otherwise the dead boots of one crash loop could outvote all healthy hosts.
-    const isSilent = (voter: SectionId): boolean =>
-      members.isGone(voter) || members.member(nodeOf(voter))?.status === "suspect"
-    const responsive = new Set(staying.filter((voter) => !isSilent(voter)))
+    const responsive = new Set(staying.filter((voter) => !electorate.isSilent(voter)))
     const wanted = new Set(staying)
     for (const host of joining) {
       const isHarmless = responsive.size === staying.length ||

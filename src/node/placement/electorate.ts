@@ -151,6 +151,22 @@ export class Electorate {
     })
   }
 
+  isSilent(voter: SectionId): boolean {
+    const { members } = this.#parts
+    return members.isGone(voter) || members.member(nodeOf(voter))?.status === "suspect"
+  }
+
+  /** Whether a silent voter still has its vote, and the other voters couldn't take that vote away without this node. */
+  isNeededToOutvote(): boolean {
+    const { members, rule } = this.#parts
+    const [self, survives] = [sectionOf(members.self()), rule()]
+    return survives !== undefined && setsInForce(this.#list).some((voters) => {
+      const others = voters.filter((voter) => voter !== self && this.fateOf(voter) === "mayRun")
+      const responsive = new Set(others.filter((voter) => !this.isSilent(voter)))
+      return responsive.size < others.length && !isQuorumOf(survives, others, responsive)
+    })
+  }
+
   /** Whether a side may choose the next voters. */
   mayChoose(side: ReadonlySet<SectionId>): boolean {
     return this.#wins(this.#list.voters, side)

@@ -1,25 +1,33 @@
 /** Logs when a sworm loses its quorum, and when it continues without the side that may have run it meanwhile. */
-import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
+import type { Hosted } from "../../model/hosted/hostedSworm.ts"
+import type { LocalProcesses } from "../../process/localProcesses.ts"
+import { nodeOf } from "../../protocol/rules/ids.ts"
 import {
   describeEndedMajority,
   describeLostQuorum,
   LOST_QUORUM_ADVICE,
   type LostQuorum
 } from "../../protocol/rules/lostQuorum.ts"
+import { isQuorumOf, type VoterSet } from "../../protocol/rules/voterLists.ts"
 import type { Electorate } from "./electorate.ts"
 
 interface LossLogParts {
   /** Id of this node. */
   readonly self: string
   readonly warn: (text: string, kind: string) => void
-  readonly electorateOf: (sworm: string) => Electorate | undefined
+  readonly processes: Pick<LocalProcesses, "hosted">
+  readonly electorateOf: (hosted: Hosted) => Electorate | undefined
 }
 
 interface LoggedLoss {
   readonly text: string
-  /** The voters that have been unreachable at any time during the loss. */
-  readonly missing: ReadonlySet<SectionId>
+  /** The voters when the loss began. */
+  readonly voters: VoterSet
 }
+
+/** A sworm can lose changes with its hosts only if its states have replicas instead of a store. */
+const hasReplicas = ({ types }: Hosted): boolean =>
+  types.values().some(({ hasState, options }) => hasState && (options.snapshot?.replicas ?? 0) > 0)
 
 export class QuorumLossLog {
   readonly #parts: LossLogParts
@@ -31,22 +39,30 @@ export class QuorumLossLog {
 
   /** Logs each of the current losses once, and again if other members become unreachable. */
   update(losses: ReadonlyArray<LostQuorum>): void {
-    const { electorateOf, self, warn } = this.#parts
-    for (const [sworm, { missing }] of this.#logged) {
+    const { electorateOf, processes, self, warn } = this.#parts
+    for (const [sworm, { voters }] of this.#logged) {
       if (losses.some((loss) => loss.sworm === sworm)) continue
       this.#logged.delete(sworm)
-      const electorate = electorateOf(sworm)
-      if (electorate === undefined || missing.values().some((voter) => electorate.fateOf(voter) === "mayRun")) continue
-      // No other node can report this loss, since the nodes that knew of those changes have ended.
-      warn(describeEndedMajority(sworm, [...missing].map(nodeOf).sort()), `ended majority ${sworm}`)
+      const hosted = processes.hosted(sworm)
+      if (hosted !== undefined && hasReplicas(hosted)) this.#warnOfEndedMajority(hosted, voters)
     }
     for (const loss of losses) {
-      const { kind, sworm, unreachableIds } = loss
+      const { kind, sworm } = loss
       const before = this.#logged.get(sworm)
       const text = `${describeLostQuorum(loss, self)}. What to do: ${LOST_QUORUM_ADVICE[kind]}`
       if (before?.text !== text) warn(text, `quorum ${sworm}`)
-      const voters = electorateOf(sworm)?.counted().filter((voter) => unreachableIds.includes(nodeOf(voter))) ?? []
-      this.#logged.set(sworm, { text, missing: new Set([...before?.missing ?? [], ...voters]) })
+      const voters = before?.voters ?? electorateOf(processes.hosted(sworm)!)?.list.voters ?? []
+      this.#logged.set(sworm, { text, voters })
     }
+  }
+
+  /** No other node can report the changes of a side that has ended, since only that side knew of them. */
+  #warnOfEndedMajority(hosted: Hosted, voters: VoterSet): void {
+    const { id, placement: { survives } } = hosted
+    const electorate = this.#parts.electorateOf(hosted)
+    if (electorate === undefined || survives === undefined) return
+    const ended = voters.filter((voter) => electorate.fateOf(voter) !== "mayRun")
+    if (!isQuorumOf(survives, voters, new Set(ended))) return
+    this.#parts.warn(describeEndedMajority(id, ended.map(nodeOf).sort()), `ended majority ${id}`)
   }
 }

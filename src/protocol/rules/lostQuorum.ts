@@ -32,7 +32,7 @@ export const describeLostQuorum = ({ kind, sworm, unreachableIds }: LostQuorum, 
 
 /** This node can't tell whether the missing nodes had crashed, or were cut off and kept running until they ended. */
 export const describeEndedMajority = (sworm: string, endedIds: ReadonlyArray<string>): string =>
-  `"${sworm}" continues without the states in the memory of ${
+  `"${sworm}" continues from the remaining copies of its states, because its majority has ended: ${
     listOf(endedIds)
-  }. If that side kept running behind a network ` +
-  "partition before it ended, the changes that it has acknowledged in that time are lost, and have to be repeated"
+  }. ` +
+  "If that side kept running behind a network partition, the changes that it has acknowledged there are lost, and have to be repeated"

@@ -146,11 +146,34 @@ describe("in a partition on gossip,", { timeout: TIMEOUT_MS }, () => {
         if (fate === "ends") yield* cluster.add("a")
         yield* cluster.advance("20 seconds")
         expect(yield* lists.append(cluster, "b", "one@a", 3)).toEqual(fate === "ends" ? [1, 3] : [1, 2, 3])
-        const isReport = (line: string): boolean => line.includes(`continues without the states in the memory of "a"`)
+        const isReport = (line: string): boolean => line.includes(`its majority has ended: "a".`)
         expect(cluster.warnings.filter(isReport)).toHaveLength(count)
       })
     }
   )
+
+  it("each stopped side warns of lost changes if the majority ends, although the other stopped side returns", () => {
+    const lists = makeLists()
+    return TestCluster.run(lists.program, { database: false, nodes: [..."abcde"] }, function* (cluster) {
+      yield* lists.append(cluster, "a", "one@a", 1)
+      yield* Effect.andThen(cluster.partition(["a", "b", "c"], ["d", "e"]), cluster.partition(["d"], ["e"]))
+      yield* cluster.advance("20 seconds")
+      for (const node of "abc") yield* cluster.kill(node)
+      yield* cluster.heal
+      for (const node of "abc") yield* cluster.add(node)
+      yield* cluster.advance("20 seconds")
+      expect(cluster.warnings.filter((line) => line.includes(`has ended: "a", "b", "c".`))).toHaveLength(2)
+    })
+  })
+
+  it("a singleton, which has no state, warns of no lost changes", () =>
+    TestCluster.run(Sworm.singleton("one", Effect.never), { database: false, nodes: ["a", "b"] }, function* (cluster) {
+      yield* Effect.all([cluster.advance("5 seconds"), cluster.kill("a"), cluster.advance("15 seconds")])
+      yield* Effect.andThen(cluster.add("a"), cluster.advance("20 seconds"))
+      expect(cluster.warnings.filter((line) => line.includes("its majority"))).toEqual([
+        expect.stringContaining("has lost")
+      ])
+    }))
 
   it("a singleton on a strict backend needs only its lease, and no majority", () => {
     const { counts, program } = countInstances((run) => Sworm.singleton("one", run))
@@ -184,6 +207,20 @@ it.each([[2, 1000], [3, 1000], [3, 7000], [5, 1000]])(
         expect(yield* cluster.nodeOf(lists.Lists, "two@new5")).toBe("new5")
       }
     )
+  }
+)
+
+it.each([["abc", "a", "b", true], ["abc", "a", "b", false], ["ab", "b", "a", true]])(
+  "of the hosts %s, %s is killed, and %s stays until the dead one has lost its vote (a replacement starts: %s)",
+  { timeout: TIMEOUT_MS },
+  (nodes, dead, leaving, isReplaced) => {
+    const lists = makeLists()
+    return TestCluster.run(lists.program, { database: false, nodes: [...nodes] }, function* (cluster) {
+      yield* Effect.andThen(cluster.advance("3 seconds"), cluster.kill(dead))
+      if (isReplaced) yield* cluster.add("new")
+      yield* Effect.andThen(cluster.advance("1 second"), cluster.stop(leaving))
+      expect(yield* lists.append(cluster, cluster.nodes.at(-1)!, "one", 1)).toEqual([1])
+    })
   }
 )
 
