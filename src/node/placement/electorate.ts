@@ -156,14 +156,15 @@ export class Electorate {
     return members.isGone(voter) || members.member(nodeOf(voter))?.status === "suspect"
   }
 
-  /** Whether a silent voter still has its vote, and the other voters couldn't take that vote away without this node. */
+  /** Whether a silent voter still has its vote, and the other voters can take that vote away only with this node. */
   isNeededToOutvote(): boolean {
     const { members, rule } = this.#parts
     const [self, survives] = [sectionOf(members.self()), rule()]
     return survives !== undefined && setsInForce(this.#list).some((voters) => {
       const others = voters.filter((voter) => voter !== self && this.fateOf(voter) === "mayRun")
       const responsive = new Set(others.filter((voter) => !this.isSilent(voter)))
-      return responsive.size < others.length && !isQuorumOf(survives, others, responsive)
+      return responsive.size < others.length && !isQuorumOf(survives, others, responsive) &&
+        isQuorumOf(survives, [...others, self], responsive.add(self))
     })
   }
 
