@@ -11,16 +11,19 @@ export const OwnsSignals: Context.Reference<boolean> = /* @__PURE__ */ Context.R
 })
 
 /**
- * Returns the value of `ProgramEnd` for a node that is built in this context. `disconnect` runs after the node has left,
- * and before the program exits. A node in virtual time ignores real signals.
+ * Returns the value of `ProgramEnd` for a transport that is built in this context. Several backends may share that transport,
+ * so `disconnect` runs after all their engines have left, and before the program exits. A node in virtual time ignores real
+ * signals.
  */
 export const programEnd = (disconnect: Effect.Effect<void>): Effect.Effect<DelayProgramEnd | undefined> =>
   Effect.map(Effect.context<never>(), (context) => {
     if (!isInRealTime(context) || Context.get(context, OwnsSignals)) return undefined
+    let leavingCount = 0
     return (leave) =>
       closeOnSignals("unless handled", (signal) => {
         // The exit code reports the signal, because the program's own work and its other layers were cut short.
         process.exitCode ??= exitCodeOf(signal)
-        return leave().finally(() => Effect.runPromiseWith(context)(disconnect))
+        leavingCount++
+        return leave().finally(() => --leavingCount === 0 ? Effect.runPromiseWith(context)(disconnect) : undefined)
       })
   })

@@ -3,6 +3,7 @@ import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
 import { Effect, Layer, ManagedRuntime } from "effect"
 import { appendFileSync } from "node:fs"
 import process from "node:process"
+import * as Etcd from "../../../adapters/etcd/mod.ts"
 import * as Gossip from "../../../adapters/gossip/mod.ts"
 import * as Setup from "../../../adapters/setup/mod.ts"
 import * as WebSocketTransport from "../../../adapters/websocket/mod.ts"
@@ -59,6 +60,18 @@ const ways: Readonly<Record<string, () => unknown>> = {
     return Effect.runPromise(Effect.provide(Effect.all([begin, untilLeaving, Effect.fail("no node")]), App))
   },
   "ManagedRuntime": () => ManagedRuntime.make(App).runPromise(begin),
+  "two backends on one transport": () => {
+    const Transport = WebSocketTransport.layer({ ...address, discovery: Discovery.seeds([peer]) })
+    // The backend without a sworm has left long before the other one has handed its process over.
+    const Idle = Layer.effectDiscard(Membership.Membership.use(({ awaitSynced }) => awaitSynced))
+    const OnEtcd = Idle.pipe(
+      Layer.provide(Etcd.layerClient()),
+      Layer.provide(Etcd.EtcdMemory.layerClient()),
+      Layer.provide(Etcd.EtcdMemory.layer)
+    )
+    const Node = Layer.provide(Layer.provideMerge(Gossip.layer({ expect: 2 }), OnEtcd), Transport)
+    return Effect.runFork(Effect.provide(serve, Layer.provideMerge(Live, Node)))
+  },
   "its own layers": () => {
     const Transport = WebSocketTransport.layer({ ...address, discovery: Discovery.seeds([peer]) })
     const Node = Layer.provideMerge(Gossip.layer({ expect: 2 }), Transport)

@@ -78,7 +78,8 @@ describe("a signal", () => {
     ["runPromise", "SIGINT", 130],
     ["an effect that fails", "SIGTERM", 143],
     ["ManagedRuntime", "SIGTERM", 143],
-    ["its own layers", "SIGTERM", 143]
+    ["its own layers", "SIGTERM", 143],
+    ["two backends on one transport", "SIGTERM", 143]
   ] as const
   for (const [way, name, code] of cases) {
     it(`${name} ends a program with ${way} after the handoff, with code ${code}`, async () => {
