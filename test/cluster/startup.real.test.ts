@@ -10,11 +10,11 @@ import { launch, NodeGone, seeEachOther, start, survivors, three, timeout_ms, wa
 const REDIAL_MS = 100
 
 /** A port of this machine with a plain TCP server on it. */
-const serve = (onSocket: (socket: Socket) => void): Effect.Effect<string, never, Scope.Scope> =>
+const serve = (onSocket: (socket: Socket) => void, port = 0): Effect.Effect<string, never, Scope.Scope> =>
   Effect.acquireRelease(
     Effect.callback<Server>((resume) => {
       const server = createServer(onSocket)
-      server.listen(0, "127.0.0.1", () => resume(Effect.succeed(server)))
+      server.listen(port, "127.0.0.1", () => resume(Effect.succeed(server)))
     }),
     (server) => Effect.callback<void>((resume) => void server.close(() => resume(Effect.void)))
   ).pipe(Effect.map((server) => `127.0.0.1:${(server.address() as AddressInfo).port}`))
@@ -22,15 +22,15 @@ const serve = (onSocket: (socket: Socket) => void): Effect.Effect<string, never,
 /** A port without a listener. */
 const refusedAddress: Effect.Effect<string> = Effect.scoped(serve(() => {}))
 
-/** A server that counts connections, and closes them. */
-const countingSeed = Effect.gen(function* () {
+/** Begins to listen at an address that was refused, and waits until a node has dialled it this often. */
+const awaitDials = Effect.fnUntraced(function* (address: string, count: number) {
   let dials = 0
-  const address = yield* serve((socket) => {
+  yield* serve((socket) => {
     dials++
     socket.on("error", () => {})
     socket.destroy()
-  })
-  return { address, dials: () => dials }
+  }, Number(address.split(":")[1]))
+  yield* waitUntil("it has dialled its seeds again and again", () => dials >= count)
 })
 
 /** Runs a test for each of the three runtimes at once. */
@@ -43,18 +43,16 @@ describe("a node that joins", () => {
     () =>
       onEach((index) =>
         Effect.gen(function* () {
-          const refused = yield* refusedAddress
-          const other = yield* countingSeed
+          const [refused, other] = yield* Effect.all([refusedAddress, refusedAddress])
           const id = `lonely-${three[index].name}`
-          const node = yield* start(three[index], { id, join: [refused, other.address], redialMs: REDIAL_MS })
-          yield* waitUntil("it has dialled its seeds again and again", () => other.dials() >= 5)
+          const node = yield* start(three[index], { id, join: [refused, other], redialMs: REDIAL_MS })
+          yield* awaitDials(other, 5)
           assert.deepStrictEqual(yield* node.ask("membership", {}), [{ id, status: "alive", synced: true }])
           const [ref] = yield* node.ask("register", { names: ["alone"], start: 1 })
           assert.strictEqual(ref!.node, id)
           const about = (address: string) => node.warnings().filter((warning) => warning.includes(address))
           assert.lengthOf(about(refused), 1, node.warnings().join("\n"))
           assert.include(about(refused)[0], "Refused")
-          assert.lengthOf(about(other.address), 1, node.warnings().join("\n"))
           assert.strictEqual(node.stderr(), "")
         })
       ),
@@ -68,14 +66,14 @@ describe("a node that joins", () => {
     () =>
       onEach((index) =>
         Effect.gen(function* () {
-          const other = yield* countingSeed
+          const other = yield* refusedAddress
           const id = `misled-${three[index].name}`
           const node = yield* start(three[index], {
             id,
-            join: [...unreadable, other.address],
+            join: [...unreadable, other],
             redialMs: REDIAL_MS
           })
-          yield* waitUntil("it has dialled all its seeds", () => other.dials() >= 2)
+          yield* awaitDials(other, 2)
           for (const address of unreadable) {
             yield* waitUntil(
               `a warning of ${node.id} names "${address}"`,
@@ -138,13 +136,13 @@ describe("a node that can't start", () => {
 
 describe("a node that doesn't belong to the cluster", () => {
   it.live(
-    "[D21] with another secret or cluster learns why it is rejected, and stays alone; the cluster continues",
+    "[D21] with another secret or cluster learns why it is rejected; only the latter runs alone",
     () =>
       Effect.gen(function* () {
         const host = yield* start(three[2], { id: "host" })
         const join = [host.address()]
         const [wrongSecret, wrongCluster] = yield* Effect.all([
-          start(three[0], {
+          launch(three[0], {
             id: "wrong-secret",
             join,
             secret: "another secret than that of the cluster",
@@ -162,7 +160,6 @@ describe("a node that doesn't belong to the cluster", () => {
             `"${stranger.id}" is told why`,
             () => stranger.warnings().some((text) => text.includes("Handshake") && why.test(text))
           )
-          yield* seeEachOther([stranger])
           assert.strictEqual(stranger.stderr(), "")
         }
         assert.lengthOf(yield* host.ask("membership", {}), 1)
@@ -170,8 +167,11 @@ describe("a node that doesn't belong to the cluster", () => {
         const friend = yield* start(three[1], { id: "friend", join })
         yield* seeEachOther([host, friend])
         assert.deepStrictEqual((yield* friend.ask("whereis", { names: ["ours"] }))[0]?.name, ref!.name)
-        assert.deepStrictEqual(yield* wrongSecret.ask("whereis", { names: ["ours"] }), [null])
+        yield* seeEachOther([wrongCluster])
         assert.deepStrictEqual(yield* wrongCluster.ask("whereis", { names: ["ours"] }), [null])
+        // A node that rejects the secret may belong to this node's own cluster, so no second cluster is formed.
+        yield* wrongSecret.ended
+        assert.include(wrongSecret.failure()?.error.message, "it forms no cluster")
       }),
     timeout_ms
   )
