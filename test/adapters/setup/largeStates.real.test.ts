@@ -32,10 +32,10 @@ const movesWhole = Effect.fnUntraced(
     yield* formCluster([a, b])
     assert.strictEqual(yield* b.ask("register", { name }), "a")
     // The calls go through "a", so that only the moved process can remember their responses.
-    yield* a.ask("append", { name, line: "large", bytes: BYTES })
-    yield* a.ask("append", { name, line: "small" })
+    const calls = [{ name, line: "large", bytes: BYTES }, { name, line: "small" }]
+    for (const call of calls) yield* a.ask("append", call)
     yield* vacate(a, b)
-    const counts = yield* Effect.forEach(["later", "large", "small"], (line) => b.ask("append", { name, line }))
+    const counts = yield* Effect.forEach([{ name, line: "later" }, ...calls], (call) => b.ask("append", call))
     assert.deepStrictEqual(counts, [3, 1, 2])
     const lines = ["large", "small", "later"]
     assert.deepStrictEqual(yield* b.ask("read", { name }), { node: "b", lines, bytes: BYTES, timers: 0 })
