@@ -51,23 +51,23 @@ const countPresentMembers = (membership: Membership): Effect.Effect<number> =>
 
 export const endLine = (
   id: string,
-  otherNodeCount: number,
+  members: ReadonlyArray<{ readonly status: string }>,
   { processes, states }: ReturnType<NodeInternals["ended"]>
 ): string => {
   if (processes === 0) return `"${id}" has left the cluster`
   const lostClause = states === 0 ? "" : `, and ${states} ${states === 1 ? "state is" : "states are"} lost`
   const notHandedOverSubject = processes === 1 ? "1 process was" : `${processes} processes were`
   const stoppedSubject = processes === 1 ? "1 process has" : `${processes} processes have`
-  return otherNodeCount > 0
+  // A dead member may be running on the other side of a network partition.
+  return members.some(({ status }) => isPresent(status) || status === "dead")
     ? `"${id}" has left the cluster: ${notHandedOverSubject} not handed over${lostClause}`
     : `"${id}" has left the cluster as its last node: ${stoppedSubject} stopped with it${lostClause}`
 }
 
 const logEnd = (id: string, membership: Membership): Effect.Effect<void> =>
   Effect.flatMap(
-    countPresentMembers(membership),
-    (otherNodeCount) =>
-      info(endLine(id, otherNodeCount, nodeInternalsOf(membership)?.ended() ?? { processes: 0, states: 0 }))
+    membership.members,
+    (members) => info(endLine(id, members, nodeInternalsOf(membership)?.ended() ?? { processes: 0, states: 0 }))
   )
 
 /**

@@ -17,22 +17,25 @@ describe("a change of the membership is logged as", () => {
 
 describe("a node that has left logs", () => {
   const cases: ReadonlyArray<readonly [Parameters<typeof endLine>, string]> = [
-    [["a", 0, { processes: 0, states: 0 }], `"a" has left the cluster`],
+    [["a", [], { processes: 0, states: 0 }], `"a" has left the cluster`],
     [
-      ["a", 0, { processes: 1, states: 1 }],
+      ["a", [], { processes: 1, states: 1 }],
       `"a" has left the cluster as its last node: 1 process has stopped with it, and 1 state is lost`
     ],
-    [["a", 2, { processes: 1, states: 0 }], `"a" has left the cluster: 1 process was not handed over`],
     [
-      ["a", 0, { processes: 5, states: 3 }],
+      ["a", [{ status: "alive" }], { processes: 1, states: 0 }],
+      `"a" has left the cluster: 1 process was not handed over`
+    ],
+    [
+      ["a", [], { processes: 5, states: 3 }],
       `"a" has left the cluster as its last node: 5 processes have stopped with it, and 3 states are lost`
     ],
     [
-      ["a", 0, { processes: 5, states: 0 }],
+      ["a", [{ status: "left" }, { status: "leaving" }], { processes: 5, states: 0 }],
       `"a" has left the cluster as its last node: 5 processes have stopped with it`
     ],
     [
-      ["a", 2, { processes: 5, states: 3 }],
+      ["a", [{ status: "dead" }], { processes: 5, states: 3 }],
       `"a" has left the cluster: 5 processes were not handed over, and 3 states are lost`
     ]
   ]
