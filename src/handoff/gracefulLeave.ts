@@ -6,6 +6,7 @@ import { type Hosted, labelOf } from "../model/hosted/hostedSworm.ts"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { MemberRecord } from "../protocol/rules/members.ts"
+import { awaitOtherVoters } from "./awaitOtherVoters.ts"
 import { awaitCastsToOtherHosts } from "./awaitQueuedCasts.ts"
 import { MIN_STEP_MS, type WithinLeaveBudget } from "./leaveBudget.ts"
 import { DECLINED, reportLosses, warnOfUnencodableState } from "./lossReports.ts"
@@ -137,14 +138,8 @@ export const makeHandOffAll = (
       hasNewMember(core) &&
       (remainingProcesses().some((process) => mayMove(process) && wouldLoseState(process)) ||
         swormsWithParkedStates().length > 0)
-    /**
-     * Whether a dead member may still be running, which is known within seconds, and until then the other hosts need this
-     * node's vote, or a process has no target.
-     */
+    /** Whether a process has no target only because a dead member may still be running, which is known within seconds. */
     const awaitsDeadMembers = (): boolean =>
-      processes.sworms().some((hosted) =>
-        (sworm ?? hosted.id) === hosted.id && core.quorum.isNeededToOutvote(hosted)
-      ) ||
       remainingProcesses().some((process) =>
         mayMove(process) && core.quorum.awaitsDeadMembers(process.hosted) &&
         core.hosts.of(process.sworm, process.type.name).length > 0
@@ -260,6 +255,7 @@ export const makeHandOffAll = (
     const count = unmovedProcesses.filter((process) => isLastNode || !obstacles.has(process.key)).length
     const losses = kinds.all.flatMap(({ exit }) => exit.abandon(sworm))
     yield* reportLosses(core, losses, { count, isLast: isLastNode, obstacles })
+    yield* awaitOtherVoters(core, withinBudget, sworm)
   })
 }
 

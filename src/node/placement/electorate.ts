@@ -156,15 +156,20 @@ export class Electorate {
     return members.isGone(voter) || members.member(nodeOf(voter))?.status === "suspect"
   }
 
-  /** Whether a silent voter still has its vote, and the other voters can take that vote away only with this node. */
-  isNeededToOutvote(): boolean {
+  /**
+   * Whether another voter may have crashed, and this node's side could take its vote away. Such a voter is silent, or hasn't
+   * responded yet to a roll call of `sinceMs`. The others may be leaving too, so their votes don't replace this node's.
+   */
+  isNeededToOutvote(sinceMs: number): boolean {
     const { members, rule } = this.#parts
     const [self, survives] = [sectionOf(members.self()), rule()]
+    const isAwaited = (voter: SectionId): boolean =>
+      sinceMs > this.#cutoffMs && (this.#attendance.get(voter)?.sentMs ?? -Infinity) < sinceMs
+    const isInDoubt = (voter: SectionId): boolean => voter !== self && (this.isSilent(voter) || isAwaited(voter))
     return survives !== undefined && setsInForce(this.#list).some((voters) => {
-      const others = voters.filter((voter) => voter !== self && this.fateOf(voter) === "mayRun")
-      const responsive = new Set(others.filter((voter) => !this.isSilent(voter)))
-      return responsive.size < others.length && !isQuorumOf(survives, others, responsive) &&
-        isQuorumOf(survives, [...others, self], responsive.add(self))
+      const running = voters.filter((voter) => this.fateOf(voter) === "mayRun")
+      const side = new Set(running.filter((voter) => voter === self || !this.isSilent(voter)))
+      return side.has(self) && running.some(isInDoubt) && isQuorumOf(survives, running, side)
     })
   }
 

@@ -224,6 +224,19 @@ it.each([["abc", "a", "b", true], ["abc", "a", "b", false], ["ab", "b", "a", tru
   }
 )
 
+it.each([["abc", "b", 0], ["abcd", "bc", 0], ["abcd", "bc", 1000]])(
+  "of the hosts %s, the last keeps the majority if a is killed, and %s begin to leave %i ms later",
+  { timeout: TIMEOUT_MS },
+  (nodes, leaving, afterMs) => {
+    const lists = makeLists()
+    return TestCluster.run(lists.program, { database: false, nodes: [...nodes] }, function* (cluster) {
+      yield* Effect.all([cluster.advance("3 seconds"), cluster.kill("a"), cluster.advance(afterMs)])
+      yield* Effect.forEach([...leaving], (node) => cluster.stop(node), { concurrency: "unbounded" })
+      expect(yield* lists.append(cluster, nodes.at(-1)!, "one", 1)).toEqual([1])
+    })
+  }
+)
+
 it.each([
   Placement.keepMajority(),
   Placement.keepOldest(),
