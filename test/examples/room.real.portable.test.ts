@@ -57,8 +57,8 @@ class Visitor {
     return this.rooms.join(this.#room, { who: "ada" })
   }
 
-  say(text: string, id: string = text): Promise<void> {
-    return this.#joined.call.Say({ id, text })
+  say(text: string): Promise<void> {
+    return this.#joined.call.Say({ id: text, text })
   }
 
   hears(texts: string): Promise<void> {
@@ -100,7 +100,7 @@ describe(`examples/room, on ${currentRuntimeName}`, () => {
       for (const i of rooms.keys()) await visit(c, `room-${i}`).hears("one,two,three")
 
       const late = visit(c, "room-0")
-      await late.say("again", "one") // it arrives a second time
+      await late.say("one") // it arrives a second time
       await late.say("four")
       await late.hears("one,two,three,four")
       await late.say("").then(() => assert.fail("an empty line is accepted"), () => {})

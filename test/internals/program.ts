@@ -16,7 +16,7 @@ const Counter = Process.make("Counter", {
   state: Schema.Int,
   protocol: [Rpc.make("Add", { success: Schema.Int }), Rpc.make("Sign", { success: Schema.String }).middleware(Signed)]
 })
-class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Counter] }) {}
+class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Counter], durable: false }) {}
 const CounterLive = Counters.toLayer(Counter, {
   init: () => Effect.succeed(0),
   handlers: { Add: (_, { state }) => Ref.updateAndGet(state, (count) => count + 1), Sign: () => Effect.succeed("sent") }
