@@ -193,7 +193,7 @@ export const of = <T extends Process.Any, S extends Schema.Top, const Keys exten
   const getAll = (self: object, keys: ReadonlyArray<EntryKey>) =>
     withEntries(self, (entries) => {
       const decode = (bytes: Uint8Array | undefined, index: number) =>
-        bytes === undefined ? Option.none() : Option.some(coder.decode(keys[index]!, bytes, entries.owner))
+        bytes === undefined ? Option.none() : Option.some(coder.decode(keys[index]!, bytes, entries))
       const read = entries.get(name, coder.keys(keys))
       return Effect.flatMap(read, (values) => entries.decode(values, (bytes) => bytes?.length ?? 0, decode))
     })
@@ -205,13 +205,17 @@ export const of = <T extends Process.Any, S extends Schema.Top, const Keys exten
     const entries = yield* access.decode(
       page,
       ([, bytes]) => bytes.length,
-      (stored) => coder.entry(stored, access.owner)
+      (stored) => coder.entry(stored, access)
     )
     const bound = listOptions.reverse === true ? "before" : "after"
     const next = found.length > limit ? { ...listOptions, [bound]: entries.at(-1)!.key } : undefined
     if (next !== undefined) scans.set(next, scan)
     return { entries, next }
   })
+  const remove = (access: EntryAccess, encodedKey?: string): Effect.Effect<void> => {
+    coder.noteRemoval(access, encodedKey)
+    return access.write(name, encodedKey)
+  }
   const removeRange = Effect.fnUntraced(function* (access: EntryAccess, listOptions: ListOptions) {
     if (Object(listOptions) !== listOptions) {
       return yield* access.reject("removeRange takes options, such as { before: key }")
@@ -220,7 +224,7 @@ export const of = <T extends Process.Any, S extends Schema.Top, const Keys exten
     if (mistake !== undefined) return yield* access.reject(mistake.message)
     const { limit, ...range } = coder.range(listOptions)
     const found = yield* access.list(name, { ...range, limit: limit + 1 }, {})
-    for (const [key] of found.slice(0, limit)) yield* access.write(name, key)
+    for (const [key] of found.slice(0, limit)) yield* remove(access, key)
     return { removed: Math.min(limit, found.length), hasMore: found.length > limit }
   })
 
@@ -231,15 +235,15 @@ export const of = <T extends Process.Any, S extends Schema.Top, const Keys exten
     get: (self, key) => Effect.map(getAll(self, [key]), ([found]) => found!),
     list: (self, listOptions = {}) => withEntries(self, (access) => list(access, listOptions)),
     set: (self, key, value) =>
-      withEntries(self, (entries) => entries.write(name, coder.key(key), coder.encode(key, value, entries.owner))),
-    remove: (self, key) => withEntries(self, (entries) => entries.write(name, coder.key(key))),
+      withEntries(self, (entries) => entries.write(name, coder.key(key), coder.encode(key, value, entries))),
+    remove: (self, key) => withEntries(self, (entries) => remove(entries, coder.key(key))),
     count: (self, listOptions = {}) =>
       withEntries(
         self,
         (access) => count(access, name, coder.range(checkedOptions("count", Known.keyRange, listOptions)))
       ),
     removeRange: (self, listOptions) => withEntries(self, (access) => removeRange(access, listOptions)),
-    clear: (self) => withEntries(self, (entries) => entries.write(name))
+    clear: (self) => withEntries(self, remove)
   }
   return collection as never
 }

@@ -1,5 +1,5 @@
 /** Checks and encodes the keys and values of one collection. */
-import { Exit } from "effect"
+import { Exit, Result } from "effect"
 import {
   decodeKey,
   encodeKey,
@@ -20,6 +20,7 @@ import type { PlainCodec } from "../../model/hosted/hostedSworm.ts"
 import { carryingEverywhere } from "../../model/schemas/carriedFields.ts"
 import { declaresAllFields } from "../../model/schemas/droppedFields.ts"
 import { codecAfterReading, writesVersion } from "../../model/schemas/versionedCodec.ts"
+import { RewrittenValues } from "./rewrittenValues.ts"
 
 /** The error for a key, a value or a range that is invalid for its collection. */
 export class InvalidEntryError extends Error {}
@@ -31,6 +32,9 @@ interface EntryRange {
   readonly reverse?: boolean | undefined
   readonly limit?: number | undefined
 }
+
+/** The process, and the turn or stream, for which a value is read or written. */
+type User = Pick<EntryAccess, "owner" | "writer">
 
 const encoder = new TextEncoder()
 
@@ -44,6 +48,7 @@ export class EntryCoder {
    * the process writes that version under all keys, because it may copy a value from one key to another.
    */
   readonly #codecsByOwner = new WeakMap<object, PlainCodec>()
+  readonly #rewritten = new RewrittenValues()
   #hasReadUnknownFields = false
 
   constructor(collection: DeclaredCollection) {
@@ -82,13 +87,13 @@ export class EntryCoder {
     return this.#codecsByOwner.get(owner) ?? this.#collection.codec
   }
 
-  encode(key: EntryKey, value: unknown, owner: object): Uint8Array {
-    const codec = this.#codecOf(owner)
+  encode(key: EntryKey, value: unknown, user: User): Uint8Array {
+    const codec = this.#codecOf(user.owner)
     const encoded = (this.#hasReadUnknownFields ? carryingEverywhere(codec) : codec).encode(value)
     if (encoded._tag === "Failure") {
       throw new InvalidEntryError(`the value of ${formatKey(key)} does not encode: ${describe(encoded)}`)
     }
-    const bytes = msgpack.encode(encoded.value)
+    const bytes = msgpack.encode(this.#withPreviousFields(key, codec, encoded.value, user))
     if (bytes.length > MAX_VALUE_BYTES) {
       throw new InvalidEntryError(
         `the value of ${formatKey(key)} takes ${bytes.length} bytes, more than ${MAX_VALUE_BYTES}`
@@ -97,17 +102,30 @@ export class EntryCoder {
     return new Uint8Array(bytes)
   }
 
-  decode(key: EntryKey, bytes: Uint8Array, owner?: object): unknown {
+  #withPreviousFields(key: EntryKey, codec: PlainCodec, data: unknown, user: User): unknown {
+    const writer = this.#hasReadUnknownFields ? user.writer : undefined
+    return writer === undefined ? data : Result.getOrThrowWith(
+      this.#rewritten.complete(writer, encodeKey(key), codec, data),
+      (problem) => new InvalidEntryError(`the value of ${formatKey(key)} is not written: ${problem}`)
+    )
+  }
+
+  /** Notes the removal of an encoded key, or of all keys, so that a later value inherits no unknown fields. */
+  noteRemoval({ writer }: User, key?: string): void {
+    if (writer !== undefined) this.#rewritten.forget(writer, key)
+  }
+
+  decode(key: EntryKey, bytes: Uint8Array, user?: User): unknown {
     let decoded: Exit.Exit<unknown, unknown>
     try {
       // The bytes are copied, because binary fields are decoded as views of them, and later reads may share the
       // original.
       const data = msgpack.decode(new Uint8Array(bytes))
       decoded = this.#collection.codec.decode(data)
-      if (owner !== undefined && this.#collection.codec.versions !== undefined) {
-        this.#codecsByOwner.set(owner, codecAfterReading(this.#codecOf(owner), untagVersion(data)[0]))
+      if (user !== undefined && this.#collection.codec.versions !== undefined) {
+        this.#codecsByOwner.set(user.owner, codecAfterReading(this.#codecOf(user.owner), untagVersion(data)[0]))
       }
-      if (owner !== undefined && decoded._tag === "Success") decoded = this.#decodeCarrying(data) ?? decoded
+      if (user !== undefined && decoded._tag === "Success") decoded = this.#decodeCarrying(key, data, user) ?? decoded
     } catch (error) {
       decoded = Exit.fail(error)
     }
@@ -118,20 +136,22 @@ export class EntryCoder {
   }
 
   /** Decodes a value with the fields that only another version of the program declares, if it has any. */
-  #decodeCarrying(data: unknown): Exit.Exit<unknown, unknown> | undefined {
+  #decodeCarrying(key: EntryKey, data: unknown, user: User): Exit.Exit<unknown, unknown> | undefined {
     const [version, value] = untagVersion(data)
     const codec = codecAfterReading(this.#collection.codec, version)
     if (!writesVersion(codec, version) || declaresAllFields(codec, value)) return undefined
     this.#hasReadUnknownFields = true
+    const { writer } = user
+    if (writer !== undefined) this.#rewritten.remember(writer, encodeKey(key), data)
     const decoded = carryingEverywhere(codec).decode(data)
     return decoded._tag === "Success" ? decoded : undefined
   }
 
-  entry([encoded, bytes]: RangeEntry, owner?: object): { readonly key: EntryKey; readonly value: unknown } {
+  entry([encoded, bytes]: RangeEntry, user?: User): { readonly key: EntryKey; readonly value: unknown } {
     const key = decodeKey(encoded)
     if ((typeof key === "number") !== (this.#collection.keys === "integer")) {
       throw new InvalidEntryError(`the stored key ${formatKey(key)} is no ${this.#collection.keys}`)
     }
-    return { key, value: this.decode(key, bytes, owner) }
+    return { key, value: this.decode(key, bytes, user) }
   }
 }

@@ -100,5 +100,5 @@ export const whyFieldsAreLost = (before: StructsInArrays, after: StructsInArrays
   const names = new Set(lost.flatMap(({ unknown }) => Object.keys(unknown!)))
   return `the change would erase the ${quoteFields([...names])} from an element of an array. This program doesn't ` +
     "declare that, and only a spread keeps it in a changed element. Retry when the deploy has finished. " +
-    "To remove a field for good, give the state a new version"
+    "To remove a field for good, add a version"
 }

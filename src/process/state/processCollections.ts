@@ -7,7 +7,7 @@
  * reader (`collectionReaders.ts`). Other code, such as `run`, has no caller that could get the error. Such code waits
  * while the store is unavailable, and dies of any other error.
  */
-import { Deferred, Effect, Exit } from "effect"
+import { Deferred, Effect, Exit, Fiber } from "effect"
 import { collectionsOf, type EntryAccess, type EntryScan } from "../../model/hosted/declaredCollections.ts"
 import type { NodeMemory } from "../../model/hosted/selfInternals.ts"
 import { bytesIn, queryAfter } from "../../model/rows/pages.ts"
@@ -243,6 +243,10 @@ export class ProcessCollections implements EntryAccess {
 
   get owner(): object {
     return this.#process
+  }
+
+  get writer(): object | undefined {
+    return this.#process.image.ifOpen(Fiber.getCurrent()?.getRef(CurrentWriter))
   }
 
   get declared(): EntryAccess["declared"] {

@@ -58,6 +58,60 @@ it("an old program keeps a new field of an element and of a collection's value, 
   })
 }, TIMEOUT_MS)
 
+type Rewrite = "rebuild" | "clone" | "change a clone" | "remove first" | "clear first" | "don't read"
+
+const programWithOrders = (hasNote: boolean, rewrite?: Rewrite) => {
+  const Item = Schema.Struct((hasNote ? fields : { sku: fields.sku, count: fields.count }) as typeof fields)
+  const Order = Schema.Struct({ ...Item.fields, gifts: Schema.Array(Item) })
+  const Shop = Process.make("Shop", {
+    state: Schema.Null,
+    protocol: [Rpc.make("Fill"), Rpc.make("Rewrite"), Rpc.make("Get", { success: Order })]
+  })
+  const orders = Collection.of(Shop, "orders", Order)
+  class Shops extends Sworm.Service<Shops>()("Shops", { processes: [Shop], durable: true }) {}
+  const get = (self: Collection.CollectionOwner<null>) => Effect.map(orders.get(self, "one"), Option.getOrThrow)
+  const ShopLayer = Shops.toLayer(Shop, {
+    init: () => Effect.succeed(null),
+    handlers: {
+      Fill: (_, self) => orders.set(self, "one", { ...pen, gifts: [pen] }),
+      Rewrite: Effect.fnUntraced(function* (_, self) {
+        const read = rewrite === "don't read" ? [] : (yield* get(self)).gifts
+        if (rewrite === "remove first") yield* orders.remove(self, "one")
+        if (rewrite === "clear first") yield* orders.clear(self)
+        const gifts = rewrite === "change a clone"
+          ? structuredClone(read).map((gift) => ({ ...gift, count: 2 }))
+          : rewrite === "clone"
+          ? structuredClone(read)
+          : read
+        for (const count of [2, 3]) yield* orders.set(self, "one", { sku: "pen", count, gifts })
+      }),
+      Get: (_, self) => get(self)
+    }
+  })
+  const call = (tag: "Fill" | "Rewrite" | "Get") =>
+    Shops.use((shops): Effect.Effect<unknown, unknown> => shops.ensure(Shop, "ada", {})[tag]())
+  return { call, Live: Layer.provide(Shops.layer, ShopLayer) }
+}
+
+it.each<[Rewrite, stored: object, error?: string]>([
+  ["rebuild", { ...pen, count: 3, gifts: [pen] }],
+  ["clone", { ...pen, count: 3, gifts: [pen] }],
+  ["change a clone", { ...pen, gifts: [pen] }, `would erase the field "note"`],
+  ["remove first", { sku: "pen", count: 3, gifts: [pen] }],
+  ["clear first", { sku: "pen", count: 3, gifts: [pen] }],
+  ["don't read", { sku: "pen", count: 3, gifts: [] }]
+])("an old program that sets a collection's value without a spread: %s", { timeout: TIMEOUT_MS }, (...row) => {
+  const [rewrite, stored, error = "Success"] = row
+  const [old, next] = [programWithOrders(false, rewrite), programWithOrders(true)]
+  return TestCluster.run(next.Live, { nodes: ["a"] }, function* (cluster) {
+    yield* cluster.on("a", next.call("Fill"))
+    yield* cluster.restart("a", { program: old.Live })
+    expect(String(yield* Effect.exit(cluster.on("a", old.call("Rewrite"))))).toContain(error)
+    yield* cluster.restart("a", { program: next.Live })
+    expect(yield* cluster.on("a", next.call("Get"))).toEqual(stored)
+  })
+})
+
 /** A program whose schema of the state reads every stored list, but encodes only those for which `canEncode` holds. */
 const programWithTransformation = (hasNote: boolean, canEncode = true) => {
   const Item = Schema.Struct((hasNote ? fields : { sku: fields.sku, count: fields.count }) as typeof fields)
