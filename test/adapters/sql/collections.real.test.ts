@@ -115,16 +115,16 @@ needing(withPostgres).live("Setup.layerStore rejects a schema without a store", 
 needing(withPostgres).live("expired responses are deleted from SQLite and PostgreSQL", () =>
   Effect.gen(function* () {
     const clock = yield* Clock.Clock
-    const tomorrowMs = () => clock.currentTimeMillisUnsafe() + 86_400_000
-    const tomorrow = Object.create(clock, {
-      currentTimeMillisUnsafe: { value: tomorrowMs },
-      currentTimeMillis: { value: Effect.sync(tomorrowMs) }
+    const inTwoDaysMs = () => clock.currentTimeMillisUnsafe() + 2 * 86_400_000
+    const inTwoDays = Object.create(clock, {
+      currentTimeMillisUnsafe: { value: inTwoDaysMs },
+      currentTimeMillis: { value: Effect.sync(inTwoDaysMs) }
     })
     const areGone = Effect.map(Effect.forEach(["answers", "expiry"], itemKeys), (keys) => keys.flat().length === 0)
     const expire = Effect.fnUntraced(function* (database: string) {
       assert.isFalse(yield* on(database)(Effect.andThen(count(upTo(1000)), areGone)))
       const later = Effect.andThen(waitUntil("the answers are deleted", Effect.delay(areGone, 500)), count([0]))
-      same(yield* Effect.provideService(on(database)(later), Clock.Clock, tomorrow), [1001])
+      same(yield* Effect.provideService(on(database)(later), Clock.Clock, inTwoDays), [1001])
     })
     yield* Effect.forEach([yield* newFile, (yield* startServer()).url], expire, { concurrency: 2 })
   }))
