@@ -33,8 +33,8 @@ interface EntryRange {
   readonly limit?: number | undefined
 }
 
-/** The process, and the turn or stream, for which a value is read or written. */
-type User = Pick<EntryAccess, "owner" | "writer">
+/** The process, and the turn, for which a value is read or written. */
+type User = Pick<EntryAccess, "owner" | "turn">
 
 const encoder = new TextEncoder()
 
@@ -48,7 +48,7 @@ export class EntryCoder {
    * the process writes that version under all keys, because it may copy a value from one key to another.
    */
   readonly #codecsByOwner = new WeakMap<object, PlainCodec>()
-  readonly #rewritten = new RewrittenValues()
+  readonly #rewrittenByTurn = new WeakMap<object, RewrittenValues>()
   #hasReadUnknownFields = false
 
   constructor(collection: DeclaredCollection) {
@@ -102,17 +102,22 @@ export class EntryCoder {
     return new Uint8Array(bytes)
   }
 
+  #rewrittenIn({ turn }: User): RewrittenValues | undefined {
+    return turn && this.#rewrittenByTurn.getOrInsertComputed(turn, () => new RewrittenValues())
+  }
+
   #withPreviousFields(key: EntryKey, codec: PlainCodec, data: unknown, user: User): unknown {
-    const writer = this.#hasReadUnknownFields ? user.writer : undefined
-    return writer === undefined ? data : Result.getOrThrowWith(
-      this.#rewritten.complete(writer, encodeKey(key), codec, data),
+    const rewritten = this.#hasReadUnknownFields ? this.#rewrittenIn(user) : undefined
+    return rewritten === undefined ? data : Result.getOrThrowWith(
+      rewritten.complete(key, codec, data),
       (problem) => new InvalidEntryError(`the value of ${formatKey(key)} is not written: ${problem}`)
     )
   }
 
   /** Notes the removal of an encoded key, or of all keys, so that a later value inherits no unknown fields. */
-  noteRemoval({ writer }: User, key?: string): void {
-    if (writer !== undefined) this.#rewritten.forget(writer, key)
+  noteRemoval(user: User, encodedKey?: string): void {
+    if (!this.#hasReadUnknownFields) return
+    this.#rewrittenIn(user)?.forget(encodedKey === undefined ? undefined : decodeKey(encodedKey))
   }
 
   decode(key: EntryKey, bytes: Uint8Array, user?: User): unknown {
@@ -137,12 +142,13 @@ export class EntryCoder {
 
   /** Decodes a value with the fields that only another version of the program declares, if it has any. */
   #decodeCarrying(key: EntryKey, data: unknown, user: User): Exit.Exit<unknown, unknown> | undefined {
+    const rewritten = this.#rewrittenIn(user)
+    rewritten?.noteRead(key)
     const [version, value] = untagVersion(data)
     const codec = codecAfterReading(this.#collection.codec, version)
     if (!writesVersion(codec, version) || declaresAllFields(codec, value)) return undefined
     this.#hasReadUnknownFields = true
-    const { writer } = user
-    if (writer !== undefined) this.#rewritten.remember(writer, encodeKey(key), data)
+    rewritten?.remember(key, data)
     const decoded = carryingEverywhere(codec).decode(data)
     return decoded._tag === "Success" ? decoded : undefined
   }

@@ -34,8 +34,8 @@ export interface EntryAccess {
   readonly declared: ReadonlyMap<string, DeclaredCollection>
   /** An object whose identity stands for the process, for use as a key in maps. */
   readonly owner: object
-  /** The same for the turn or stream in which the calling code runs, if any. */
-  readonly writer: object | undefined
+  /** The same for the turn in which the calling code runs, if any. */
+  readonly turn: object | undefined
   readonly memory: NodeMemory
   /** Decodes the entries of a read. Fails as soon as the node lacks the memory for the remaining entries. */
   decode<A, B>(

@@ -245,8 +245,9 @@ export class ProcessCollections implements EntryAccess {
     return this.#process
   }
 
-  get writer(): object | undefined {
-    return this.#process.image.ifOpen(Fiber.getCurrent()?.getRef(CurrentWriter))
+  get turn(): object | undefined {
+    const writer = this.#process.image.ifOpen(Fiber.getCurrent()?.getRef(CurrentWriter))
+    return writer?.kind === "turn" ? writer : undefined
   }
 
   get declared(): EntryAccess["declared"] {

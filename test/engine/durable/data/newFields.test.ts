@@ -58,7 +58,15 @@ it("an old program keeps a new field of an element and of a collection's value, 
   })
 }, TIMEOUT_MS)
 
-type Rewrite = "rebuild" | "clone" | "change a clone" | "remove first" | "clear first" | "don't read"
+type Rewrite =
+  | "rebuild"
+  | "swap"
+  | "spread both"
+  | "clone"
+  | "change a clone"
+  | "remove first"
+  | "clear first"
+  | "don't read"
 
 const programWithOrders = (hasNote: boolean, rewrite?: Rewrite) => {
   const Item = Schema.Struct((hasNote ? fields : { sku: fields.sku, count: fields.count }) as typeof fields)
@@ -73,8 +81,16 @@ const programWithOrders = (hasNote: boolean, rewrite?: Rewrite) => {
   const ShopLayer = Shops.toLayer(Shop, {
     init: () => Effect.succeed(null),
     handlers: {
-      Fill: (_, self) => orders.set(self, "one", { ...pen, gifts: [pen] }),
+      Fill: (_, self) =>
+        Effect.andThen(
+          orders.set(self, "one", { ...pen, gifts: [pen] }),
+          orders.set(self, "another", { sku: "ink", count: 9, gifts: [] })
+        ),
       Rewrite: Effect.fnUntraced(function* (_, self) {
+        if (rewrite === "swap" || rewrite === "spread both") {
+          const [another, one] = (yield* orders.list(self)).entries.map(({ value }) => value)
+          return yield* orders.set(self, "one", rewrite === "swap" ? another! : { ...one!, count: another!.count })
+        }
         const read = rewrite === "don't read" ? [] : (yield* get(self)).gifts
         if (rewrite === "remove first") yield* orders.remove(self, "one")
         if (rewrite === "clear first") yield* orders.clear(self)
@@ -95,12 +111,14 @@ const programWithOrders = (hasNote: boolean, rewrite?: Rewrite) => {
 
 it.each<[Rewrite, stored: object, error?: string]>([
   ["rebuild", { ...pen, count: 3, gifts: [pen] }],
+  ["swap", { ...pen, gifts: [pen] }, "would erase a field"],
+  ["spread both", { ...pen, count: 9, gifts: [pen] }],
   ["clone", { ...pen, count: 3, gifts: [pen] }],
   ["change a clone", { ...pen, gifts: [pen] }, `would erase the field "note"`],
   ["remove first", { sku: "pen", count: 3, gifts: [pen] }],
   ["clear first", { sku: "pen", count: 3, gifts: [pen] }],
   ["don't read", { sku: "pen", count: 3, gifts: [] }]
-])("an old program that sets a collection's value without a spread: %s", { timeout: TIMEOUT_MS }, (...row) => {
+])("an old program that sets a collection's value: %s", { timeout: TIMEOUT_MS }, (...row) => {
   const [rewrite, stored, error = "Success"] = row
   const [old, next] = [programWithOrders(false, rewrite), programWithOrders(true)]
   return TestCluster.run(next.Live, { nodes: ["a"] }, function* (cluster) {
