@@ -163,8 +163,7 @@ export class Electorate {
   isNeededToOutvote(sinceMs: number): boolean {
     const { members, rule } = this.#parts
     const [self, survives] = [sectionOf(members.self()), rule()]
-    const isAwaited = (voter: SectionId): boolean =>
-      sinceMs > this.#cutoffMs && (this.#attendance.get(voter)?.sentMs ?? -Infinity) < sinceMs
+    const isAwaited = (voter: SectionId): boolean => (this.#attendance.get(voter)?.sentMs ?? -Infinity) < sinceMs
     const isInDoubt = (voter: SectionId): boolean => voter !== self && (this.isSilent(voter) || isAwaited(voter))
     return survives !== undefined && setsInForce(this.#list).some((voters) => {
       const running = voters.filter((voter) => this.fateOf(voter) === "mayRun")

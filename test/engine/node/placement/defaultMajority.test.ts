@@ -1,5 +1,5 @@
 /** Tests which sworms keep the majority on gossip although no placement says so, and what that default guarantees. */
-import { Effect, Exit, Layer, Schema } from "effect"
+import { Duration, Effect, Exit, Layer, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { describe, expect, it } from "vitest"
 import { Placement, Process, Sworm, SwormError } from "@sworm/sworm"
@@ -235,6 +235,31 @@ it.each([["abc", "b", 0], ["abcd", "bc", 0], ["abcd", "bc", 1000]])(
       expect(yield* lists.append(cluster, nodes.at(-1)!, "one", 1)).toEqual([1])
     })
   }
+)
+
+it("a leaving host waits for a silent one, even if `stopWithin` is shorter than a suspicion takes", () => {
+  const lists = makeLists()
+  return TestCluster.run(lists.program, { database: false, settings: { stopWithin: "1 second" } }, function* (cluster) {
+    yield* Effect.all([cluster.advance("3 seconds"), cluster.partition(["a"], ["b", "c"]), cluster.stop("b")])
+    expect(yield* lists.append(cluster, "c", "one", 1)).toEqual([1])
+  })
+}, TIMEOUT_MS)
+
+it(
+  "hosts that all leave don't wait for a silent one",
+  () =>
+    TestCluster.run(makeLists().program, { database: false }, function* (cluster) {
+      yield* Effect.all([
+        cluster.advance("3 seconds"),
+        cluster.partition(["a", "b"], ["c"]),
+        cluster.advance("3 seconds")
+      ])
+      const [took] = yield* Effect.timed(
+        Effect.forEach(["a", "b"], (node) => cluster.stop(node), { concurrency: "unbounded" })
+      )
+      expect(Duration.toMillis(took)).toBeLessThan(1000)
+    }),
+  TIMEOUT_MS
 )
 
 it.each([
