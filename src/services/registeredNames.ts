@@ -12,7 +12,7 @@ import {
   type RegisteredName
 } from "../node/directory/registeredNames.ts"
 import { compareText } from "../protocol/rules/ids.ts"
-import type { Entry, FoundRef, Query, RegisteredLookups } from "../Registry.ts"
+import type { Entry, FoundRef, Query, Registry } from "../Registry.ts"
 import { Unavailable } from "../SwormError.ts"
 import { immediate } from "../util/effect/effectInternals.ts"
 import { mapInSlices, sortInSlices } from "../util/pacing/timeSlicing.ts"
@@ -145,6 +145,11 @@ const select = (
   )
   return Effect.flatMap(matches, (entries) => sortInSlices(entries, (a, b) => compareText(a.ref.name, b.ref.name)))
 }
+
+type RegisteredLookups = Pick<
+  Registry,
+  "count" | "entry" | "exists" | "groups" | "members" | "registered" | "select" | "whereis"
+>
 
 export const registeredLookupsOf = (engine: EngineParts): RegisteredLookups => {
   const { directory } = engine.core.parts

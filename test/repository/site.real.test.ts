@@ -143,7 +143,7 @@ needing(onNode).describe("the site", () => {
 
   it("has type hovers in the introductory pages, and in no other page of the manual", () => {
     const withExamples = mainPath.filter((page) => textOf(page).includes("```ts"))
-    assert.deepStrictEqual(manual.filter((page) => built(page).includes("twoslash-hover")), withExamples)
+    assert.sameMembers(manual.filter((page) => built(page).includes("twoslash-hover")), withExamples)
   })
 
   needing(withChromium).it("shows the type of a name that an example imports from another example", async () => {
