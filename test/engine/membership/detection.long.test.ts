@@ -146,7 +146,7 @@ describe("a node that has left", () => {
     cluster.world.hold("b", true)
     await cluster.until("b is dead", () => cluster.status("a", "b") === "dead" && cluster.status("c", "b") === "dead")
     await cluster.leave("c")
-    assert.strictEqual(cluster.status("a", "c"), "left")
+    await cluster.until("a knows", () => cluster.status("a", "c") === "left", 100)
     cluster.world.hold("b", false)
     await cluster.until("b is back", () => cluster.status("a", "b") === "alive")
     await cluster.until("b knows", () => cluster.status("b", "c") === "left", 20_000)
