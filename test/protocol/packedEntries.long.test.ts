@@ -82,7 +82,7 @@ const filled = (seed: number, keys: number): Replica => {
   const random = seededRandom(seed)
   const below = (limit: number): number => Math.floor(random() * limit)
   const replica = new Replica(SECTION, () => {})
-  replica.write("sThings", { types: ["T0"], placement: "p", maxChildren: Infinity, machine: "m" })
+  replica.write("sThings", { types: ["T0"], placement: "p", maxChildren: Infinity, machine: "m", hasSends: true })
   for (let at = 0; at < keys; at++) {
     replica.write(
       nameKey(below(9) === 0 ? "Others" : "Things", `${names[below(names.length)]!}${below(keys)}`),

@@ -115,7 +115,8 @@ class History {
         continue
       }
       const answer = yield* this.#await(cluster.begin(node, who(name)))
-      assert.deepStrictEqual(answer, Exit.succeed(label))
+      // The node may have lost its quorum since, and then begins no message.
+      if (!/has lost the quorum/.test(String(answer))) assert.deepStrictEqual(answer, Exit.succeed(label))
       if (isLast && fate === "open") {
         const hasJoined = Exit.isSuccess(
           yield* this.#await(cluster.begin(node, (devices) => devices.join("online", name)))

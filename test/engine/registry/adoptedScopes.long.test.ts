@@ -1,7 +1,8 @@
 // Nightly only.
 // An adopted name answers while its scope is open, and no longer: through reconnects, slow stores, lost leases and splits.
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Option } from "effect"
+import { Effect, Option, Schedule } from "effect"
+import { Placement } from "@sworm/sworm"
 import { TIMEOUT_MS } from "../support.ts"
 import { failureOf } from "../engineCluster.ts"
 import { Device, FORGETFUL, type GatewayOptions, type Gateways, socketOf, startGateways, who } from "./devices.ts"
@@ -40,6 +41,12 @@ const heal = async (cluster: Gateways): Promise<void> => {
   cluster.world.stores.heal()
   await cluster.heal()
   await cluster.untilLasting("the nodes agree", () => cluster.isAgreed())
+}
+
+/** Waits until a has regained its lease or its vote, and has registered the name again. */
+const untilServed = async (cluster: Gateways, name: string): Promise<void> => {
+  const retry = { schedule: Schedule.spaced("500 millis"), times: 30 }
+  await cluster.get("a", (devices) => Effect.retry(who(name)(devices), retry))
 }
 
 /** Stops at the instant at which a forgotten node has dropped what it knew of "ada". */
@@ -127,6 +134,7 @@ describe.each(["strict", "gossip"] as const)("an adopted name (%s)", { timeout: 
     await loseNode(cluster)
     await cluster.get("b", (await connect(cluster, "b", "ada", "second")).close)
     await heal(cluster)
+    await untilServed(cluster, "ada")
     await answersEverywhere(cluster, "ada", "first")
   })
 
@@ -138,6 +146,7 @@ describe.each(["strict", "gossip"] as const)("an adopted name (%s)", { timeout: 
     await loseNode(cluster)
     await connect(cluster, "b", "taken", "second")
     await heal(cluster)
+    await untilServed(cluster, "ada")
     assert.deepStrictEqual((await entryOf(cluster, "kept")).groups, ["online"])
     await answersEverywhere(cluster, "taken", "second")
   })
@@ -179,7 +188,7 @@ describe("an adopted name whose node can't reach its strict backend", { timeout:
 
 describe("an adopted name after a partition", { timeout: TIMEOUT_MS }, () => {
   it("is given up in favour of a regular process with that name on the other side", async () => {
-    const cluster = await startGateways({ backend: "gossip" })
+    const cluster = await startGateways({ backend: "gossip", placement: Placement.keepAll() })
     await cluster.part(["a"], ["b", "c"])
     const socket = await connect(cluster, "a", "ada", "socket")
     await startProcess(cluster, "b", "ada")
@@ -206,6 +215,7 @@ describe("an adopted name after a partition", { timeout: TIMEOUT_MS }, () => {
     const cluster = await startGateways({
       backend: "gossip",
       ids: [...most, ...few],
+      placement: Placement.keepAll(),
       settings: FORGETFUL
     })
     cluster.world.network.partition(few, most)

@@ -14,6 +14,20 @@ const relabel = async (wallet: Opened, at: string) => {
   await wallet.on(at, (all) => Effect.all([all.leave("old", NAME), all.unregister("old")]))
 }
 
+/** Makes the changes of `relabel` while they can't be stored. Each fails, and says that it may still take effect. */
+const relabelUnstored = async ({ on }: Opened, at: string) => {
+  const changes: ReadonlyArray<Parameters<typeof on<unknown>>[1]> = [
+    (all) => all.setMetadata(NAME, "new"),
+    (all) => all.join("new", NAME),
+    (all) => all.alias("new", NAME),
+    (all) => all.leave("old", NAME),
+    (all) => all.unregister("old")
+  ]
+  for (const change of changes) {
+    assert.include(String(await on(at, (all) => Effect.flip(change(all)))), "may still take effect")
+  }
+}
+
 const assertRelabelled = async ({ coins, entry }: Opened, expected: Array<number>, at = "a") => {
   assert.deepStrictEqual(await coins(at), expected)
   const { groups, metadata, names } = (await entry(at))!
@@ -64,13 +78,13 @@ describe.each(["holder", "other"] as const)("on one side of a partition (the %s'
 })
 
 it.each(["refusing", "silent"] as const)(
-  "changes to a registration succeed during a store outage (%s), and are stored later",
+  "changes to a registration fail during a store outage (%s), and are stored later",
   async (away) => {
     const wallet = await start()
     await wallet.add("a", 1)
     await label(wallet, "a", "old")
     wallet.world.stores.change({ away }, { store: "snapshots" })
-    await relabel(wallet, wallet.other)
+    await relabelUnstored(wallet, wallet.other)
     wallet.world.stores.heal()
     await wallet.until(async () => (await wallet.row()).head.details?.aliases.join() === "new")
     await wallet.restart()
@@ -83,7 +97,7 @@ it("registration changes that aren't stored yet survive a failover", async () =>
   await wallet.add("a", 1)
   await label(wallet, "a", "old")
   wallet.world.stores.change({ away: "refusing" }, { node: wallet.holder, store: "snapshots" })
-  await relabel(wallet, wallet.other)
+  await relabelUnstored(wallet, wallet.other)
   wallet.world.crash(wallet.holder)
   await wallet.until(() => wallet.coins(wallet.other))
   await assertRelabelled(wallet, [1], wallet.other)
@@ -118,11 +132,16 @@ it("a lease expires, although a lost instance has written its name record", asyn
   await wallet.until(async () => (await wallet.traces()).length === 0, 40)
 })
 
-it("while the store is unavailable, registration changes succeed and no lease expires", async () => {
+it("while the store is unavailable, registration changes take effect and no lease expires", async () => {
   const wallet = await start({}, LEASE_MS)
   await wallet.add("a", 1)
   wallet.world.stores.change({ away: "refusing" })
-  await wallet.on("a", (all) => Effect.all([all.setMetadata(NAME, "new"), all.join("new", NAME)]))
+  await wallet.on("a", (all) =>
+    Effect.all([
+      Effect.flip(all.setMetadata(NAME, "new")),
+      Effect.flip(all.join("new", NAME)),
+      Effect.delay(all.renew(NAME), LEASE_MS / 2)
+    ], { concurrency: "unbounded" }))
   await renewForThreeLeases(wallet, wallet.other)
   await wallet.pass(2 * LEASE_MS)
   assert.deepInclude(await wallet.entry("a"), { metadata: "new", groups: ["new"] })
