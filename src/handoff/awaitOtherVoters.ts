@@ -4,7 +4,7 @@
  */
 import { Effect } from "effect"
 import type { Core } from "../node/core.ts"
-import type { WithinLeaveBudget } from "./leaveBudget.ts"
+import { MIN_STEP_MS, type WithinLeaveBudget } from "./leaveBudget.ts"
 
 /** The wait usually lasts for one round trip. */
 const POLL_MS = 10
@@ -25,6 +25,8 @@ export const awaitOtherVoters = (
     quorum.requestContactNow()
     return withinBudget(
       () => "a silent host to lose its vote",
-      () => Effect.repeat(Effect.sleep(POLL_MS), { while: isNeeded })
+      // This wait gets no overtime, which is reserved for saving states.
+      (limitMs) => limitMs > MIN_STEP_MS ? Effect.repeat(Effect.sleep(POLL_MS), { while: isNeeded }) : Effect.void,
+      0
     )
   })

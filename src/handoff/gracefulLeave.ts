@@ -2,6 +2,7 @@
 import { Effect } from "effect"
 import type { Kinds } from "../kinds/kind.ts"
 import { sectionOf, stayingMembers } from "../membership/memberViews.ts"
+import { Method } from "../messaging/requests/table.ts"
 import { type Hosted, labelOf } from "../model/hosted/hostedSworm.ts"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
@@ -46,6 +47,9 @@ const TARGET_WAIT_MS = 5000
  * so that time is left to close the processes that have not moved.
  */
 const MOVES_OVERTIME_MS = 3000
+
+/** How long a leaving node waits for the requests that another member may have sent before it knew of the leave. */
+const LAST_REQUESTS_WAIT_MS = 250
 
 /**
  * True if another member is in its initial sync, or has synced within `joinGrace`. This node may not know yet which
@@ -269,7 +273,10 @@ export const makeLeave = (
   withinBudget: WithinLeaveBudget,
   kinds: Kinds
 ): Effect.Effect<void> => {
-  const { members, sections } = core.parts
+  const { members, requests, sections } = core.parts
+  /** A response shows that the member knows of the leave, and that its earlier requests to this node have arrived. */
+  const awaitResponse = ({ id }: MemberRecord) =>
+    Effect.ignore(requests.ask(id, Method.contact, undefined, LAST_REQUESTS_WAIT_MS))
   const awaitLastWrites = () => Effect.ignore(sections.stored(sections.replica.version(sections.replica.own), "leave"))
   let isLeaving = false
   return Effect.gen(function* () {
@@ -278,7 +285,7 @@ export const makeLeave = (
     members.announce({ status: "leaving" })
     // The handoff limits its own steps. A limit around it would end with the moves, and leave no time for the last
     // commits.
-    yield* handOffAll()
+    yield* Effect.all([handOffAll(), ...stayingMembers(members).map(awaitResponse)], { concurrency: "unbounded" })
     yield* withinBudget(
       () => "other nodes to take the snapshots and the last writes of this node",
       () => Effect.andThen(Effect.forEach(kinds.all, ({ exit }) => exit.passOn), awaitLastWrites)
