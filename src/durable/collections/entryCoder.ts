@@ -19,8 +19,8 @@ import type { DeclaredCollection, EntryAccess } from "../../model/hosted/declare
 import type { PlainCodec } from "../../model/hosted/hostedSworm.ts"
 import { carryingEverywhere } from "../../model/schemas/carriedFields.ts"
 import { declaresAllFields } from "../../model/schemas/droppedFields.ts"
+import { RewrittenValues } from "../../model/schemas/rewrittenValues.ts"
 import { codecAfterReading, writesVersion } from "../../model/schemas/versionedCodec.ts"
-import { RewrittenValues } from "./rewrittenValues.ts"
 
 /** The error for a key, a value or a range that is invalid for its collection. */
 export class InvalidEntryError extends Error {}

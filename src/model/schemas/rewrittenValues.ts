@@ -4,17 +4,17 @@
  * that has read several values may have exchanged them, so its write is refused instead.
  */
 import { Result, SchemaAST } from "effect"
-import type { PlainCodec } from "../../model/hosted/hostedSworm.ts"
-import { structsInArrays, whyFieldsAreLost, withFieldsOfEqualElements } from "../../model/schemas/lostFields.ts"
-import { collectUnknownFields, withUnknownFields } from "../../model/schemas/unknownFields.ts"
+import type { PlainCodec } from "../hosted/hostedSworm.ts"
+import { structsInArrays, whyFieldsAreLost, withFieldsOfEqualElements } from "./lostFields.ts"
+import { collectUnknownFields, withUnknownFields } from "./unknownFields.ts"
 import { payloadFingerprint } from "../../protocol/rules/payloadFingerprint.ts"
 import { tagVersion, untagVersion } from "../../protocol/wire/versionTag.ts"
-import type { EntryKey } from "./rules.ts"
+import type { EntryKey } from "../../durable/collections/rules.ts"
 
 const AMBIGUOUS_WRITE = "the change would erase a field that this program doesn't declare, and only a spread keeps " +
   "that. Retry when the deploy has finished. To remove a field for good, add a version"
 
-/** The reads and writes of one turn in one collection. */
+/** The reads and writes of one turn in one collection of its process. */
 export class RewrittenValues {
   /** The encoded values that have unknown fields. */
   readonly #values = new Map<EntryKey, unknown>()
