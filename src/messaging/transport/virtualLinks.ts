@@ -196,9 +196,11 @@ export class VirtualLinks {
     // The bytes are copied, as they would be on a real network.
     const frame: VirtualFrame = [channel, body.slice()]
     if (this.weather.delay === undefined) {
+      // A delayed frame from an earlier weather has only a timer of its own, which wouldn't deliver this frame.
+      const isDrainScheduled = link.queue.at(-1)?.arrivalMs === Infinity
       // Without delays, a frame is on its way until it is read.
       link.queue.push({ frame, arrivalMs: Infinity })
-      if (link.queue.length > 1) return
+      if (isDrainScheduled) return
       const mustYield = this.#options.pace === undefined && ++this.#deliveries % DELIVERIES_PER_YIELD === 0
       // The yield uses a real `setTimeout`, because the clock of a test may stand still.
       if (mustYield) setTimeout(() => this.#drain(from, link), 0)

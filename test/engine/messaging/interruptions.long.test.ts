@@ -27,6 +27,8 @@ type Client = Sworm.SwormClient<typeof Box>
 const names = ["one@a", "two@b", "three@c"]
 const ids = ["a", "b", "c"]
 
+const delay = { minMs: 1, maxMs: 5 }
+
 /** Whether states are kept with each call. Then a message that a dead node has handled may be handled again. */
 const isKept = (seed: number): boolean => seed % 3 === 0
 
@@ -53,7 +55,7 @@ const clusterOf = async (seed: number, executed: Array<number>): Promise<EngineC
     layer: Layer.provide(Service.layer, implementation)
   }, {
     seed,
-    weather: { delay: { minMs: 1, maxMs: 5 } }
+    weather: { delay }
   })
   await cluster.form(...ids)
   for (const name of names) await cluster.get("a", (boxes) => boxes.register(name, Box, {}))
@@ -103,11 +105,13 @@ describe("many interrupted and timed-out calls", () => {
         for (let i = 0; i < 40; i++) cluster.begin(dice.pick(cluster.world.ready).id, asking(dice, id++))
         await cluster.pass(dice.below(200))
         if (dice.chance(0.5)) cluster.moving(dice.pick(names), dice.pick(ids), dice.pick(cluster.world.ready).id)
-        if (seed % 2 === 0) network.change({ loss: dice.pick([0, 0.05, 0.2]), duplication: 0.2, reordering: 0.2 })
+        if (seed % 2 === 0) {
+          network.change({ delay, loss: dice.pick([0, 0.05, 0.2]), duplication: 0.2, reordering: 0.2 })
+        }
         if (seed % 2 === 1 && round === 10) cluster.world.crash("c")
         if (seed % 2 === 1 && round === 12) cluster.start("c")
       }
-      network.change({ loss: 0, duplication: 0, reordering: 0 })
+      network.change({ delay })
       await cluster.together()
       const nothing = ids.map((id) => `${id}: 0 calls, 0 casts, 0 streams, 0 questions`)
       assert.notDeepEqual(kept(cluster, isKept(seed)), nothing)

@@ -239,3 +239,13 @@ describe("a connection", () => {
       }
     }))
 })
+
+it.effect("a link keeps delivering in order if its delay ends while a frame is in flight", () =>
+  Effect.gen(function* () {
+    const { a, connect, links, pass } = yield* open()
+    yield* connect
+    a.send("b", 1)
+    links.weather = {}
+    a.send("b", 2, 3)
+    expect(namesOf(yield* pass())).toEqual(["b gets 1", "b gets 2", "b gets 3"])
+  }))
