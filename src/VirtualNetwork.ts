@@ -53,7 +53,7 @@ export interface VirtualNetwork {
   readonly kill: (node: string) => void
   /** Freezes or unfreezes a node. Frames for a frozen node are queued, and attempts to connect to it time out. */
   readonly stall: (node: string, isStalled: boolean) => void
-  /** Changes the behaviour of links from now on. */
+  /** Replaces the conditions of all links from now on. An omitted field, such as `delay`, returns to its default. */
   readonly change: (weather: Weather) => void
   /** Returns the number of frames that have been delivered so far. */
   readonly delivered: () => number

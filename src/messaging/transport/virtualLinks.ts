@@ -196,7 +196,7 @@ export class VirtualLinks {
     // The bytes are copied, as they would be on a real network.
     const frame: VirtualFrame = [channel, body.slice()]
     if (this.weather.delay === undefined) {
-      // A delayed frame from an earlier weather has only a timer of its own, which wouldn't deliver this frame.
+      // The queue may still end with a delayed frame. Its timer delivers only one frame, so this frame needs a drain.
       const isDrainScheduled = link.queue.at(-1)?.arrivalMs === Infinity
       // Without delays, a frame is on its way until it is read.
       link.queue.push({ frame, arrivalMs: Infinity })
