@@ -4,7 +4,7 @@
  */
 import type { RowCommit } from "../../src/model/rows/transactions.ts"
 import type { StoredName, WrittenName } from "../../src/model/rows/nameRecords.ts"
-import { toAsciiJson } from "./nameEncoding.ts"
+import { toAsciiJson, toBytes } from "./nameEncoding.ts"
 import type { Tables } from "./tables.ts"
 
 export interface EncodedCommit {
@@ -42,6 +42,11 @@ export const integerOrNull = (ms: number | undefined): number | null => ms === u
 /** Encodes aliases and groups as JSON, which escapes NUL. Returns `null` for a name with neither, as most names are. */
 export const keysOf = ({ aliases, groups }: StoredName): string | null =>
   aliases.length + groups.length === 0 ? null : toAsciiJson([aliases, groups])
+
+export const ownerOf = ({ owner }: StoredName): Uint8Array | null => owner === undefined ? null : toBytes(owner)
+
+/** The columns of a record in the table `n` that say who owns its name. */
+export const ownerColumns = ({ hasOwners }: Tables): ReadonlyArray<string> => hasOwners ? ["n.owner", "n.replaced"] : []
 
 /**
  * Returns a subquery for the id of the last commit of a process, which is stored in the column `copy` of its row in the

@@ -18,12 +18,13 @@ import { selectWithData } from "./largeRows.ts"
 import type { Tables } from "./tables.ts"
 import type { GroupCommit, PlannedWrites, WriteKind } from "./GroupCommit.ts"
 import { GroupRead } from "./GroupRead.ts"
-import { type EncodedName, integer, integerOrNull, keysOf, newWriter } from "./encodedRows.ts"
+import { type EncodedName, integer, integerOrNull, keysOf, newWriter, ownerColumns, ownerOf } from "./encodedRows.ts"
 import { afterPrefix, ROW_KEY_SQL, sortedByPrimaryKey, toBytes, toText, writtenFlagsOfRows } from "./nameEncoding.ts"
 import { recordStatements, singleStatementShortcut } from "./singleStatements.ts"
 
-const COLUMNS = ["n.name", "n.revision", "n.keys", "n.due", "n.ended"]
 const READ_CHUNK_NAMES = 256
+/** This byte is greater than any byte of UTF-8. */
+const AFTER_ALL_NAMES = Uint8Array.of(0xff)
 
 /** Expired tombstones are deleted in chunks of this size, so that other writes don't wait for long. */
 const DELETE_CHUNK_ROWS = 1_000
@@ -44,10 +45,11 @@ export const ownerOfAlias = (keys: string, dialect: Dialect, sworm: string, key:
 
 export const makeNames = (database: Database, queue: GroupCommit, tables: Tables, id: string): NameRecords => {
   const { keys, names } = tables
+  const columns = ["n.name", "n.revision", "n.keys", "n.due", "n.ended", ...ownerColumns(tables)]
   const nameWrites = writeNames(tables, database)
   const select = (sworm: string, fromClause: string, ...params: Statement["params"]) =>
     Effect.map(
-      selectWithData(database, { columns: COLUMNS, from: fromClause, params }),
+      selectWithData(database, { columns, from: fromClause, params }),
       (rows) => rows.map((row) => recordOf(sworm, row))
     )
   /**
@@ -107,7 +109,7 @@ export const makeNames = (database: Database, queue: GroupCommit, tables: Tables
       const bounds = [...conditions.map(([, name]) => name), limit]
       if (group === undefined) {
         const from = `${names} n WHERE sworm = ? AND ended IS NULL ${pageSql}`
-        const all = { columns: COLUMNS, from, params: [toBytes(sworm), ...bounds] }
+        const all = { columns, from, params: [toBytes(sworm), ...bounds] }
         return select(sworm, isBounded === true ? boundedPage(names, database.dialect, all).from : from, ...all.params)
       }
       // The page of group members is selected before the join with the table of names. Otherwise, PostgreSQL would read
@@ -133,6 +135,15 @@ export const makeNames = (database: Database, queue: GroupCommit, tables: Tables
          AND (n.due, n.name) > (?, ?) AND n.due <= ? ORDER BY n.due, n.name LIMIT ?`,
         ...[toBytes(sworm), integer(after.dueMs), toBytes(after.name), integer(untilMs), limit]
       ),
+    owned: (sworm, { after, limit }) => {
+      const sql = `SELECT owner, name FROM ${names} WHERE sworm = ? AND owner IS NOT NULL AND ended IS NULL
+        AND (owner, name) > (?, ?) ORDER BY owner, name LIMIT ?`
+      const name = after.name === undefined ? AFTER_ALL_NAMES : toBytes(after.name)
+      return Effect.map(
+        database.read({ sql, params: [toBytes(sworm), toBytes(after.owner), name, limit] }),
+        (rows) => rows.map((row) => ({ owner: toText(row["owner"]), name: toText(row["name"]) }))
+      )
+    },
     forget: (beforeMs) => {
       const oldestTombstonesSql = (row: string): string =>
         `SELECT ${row} FROM ${names} WHERE ended >= ? AND ended < ? ORDER BY ended LIMIT ${DELETE_CHUNK_ROWS}`
@@ -184,7 +195,9 @@ export const recordOf = (sworm: string, row: SqlRow): StoredName => {
     aliases,
     groups,
     dueMs: numberOf("due"),
-    endedMs: numberOf("ended")
+    endedMs: numberOf("ended"),
+    ...row["owner"] instanceof Uint8Array && { owner: toText(row["owner"]) },
+    ...(row["replaced"] ?? null) !== null && { replacedEpoch: numberOf("replaced") }
   }
 }
 
@@ -232,14 +245,15 @@ export const planNames = (
  * has waited for a row's lock.
  */
 const upsert = (
-  { names }: Tables,
+  { hasOwners, names }: Tables,
   dialect: Dialect,
   rows: ReadonlyArray<EncodedName>,
   lastCommitIdSql: string | undefined
 ): Statement => {
   const bytesType = BYTES[dialect]
-  const columns = ["revision", "data", "keys", "due", "ended", "writer"]
+  const columns = ["revision", "data", "keys", "due", "ended", "writer", ...hasOwners ? ["owner"] : []]
   const types = [bytesType, bytesType, "BIGINT", bytesType, "TEXT", "BIGINT", "BIGINT", "BIGINT"]
+  if (hasOwners) types.push(bytesType)
   const firstOrExistingCondition =
     `v.column3 = 1 OR EXISTS (SELECT 1 FROM ${names} o WHERE o.sworm = v.column1 AND o.name = v.column2)`
   return {
@@ -247,7 +261,9 @@ const upsert = (
       SELECT ${types.map((_, at) => `v.column${at + 1}`).join(", ")} FROM ${
       valuesOf(lastCommitIdSql === undefined ? types : [...types, bytesType], rows.length)
     }
-      WHERE ${lastCommitIdSql === undefined ? firstOrExistingCondition : `${lastCommitIdSql} = v.column9`}
+      WHERE ${
+      lastCommitIdSql === undefined ? firstOrExistingCondition : `${lastCommitIdSql} = v.column${types.length + 1}`
+    }
       ORDER BY v.column1, v.column2
       ON CONFLICT (sworm, name) DO UPDATE SET ${columns.map((column) => `${column} = excluded.${column}`).join(", ")}
       WHERE n.revision = excluded.revision - 1 OR n.writer = excluded.writer
@@ -263,6 +279,7 @@ const upsert = (
         integerOrNull(dueMs),
         integerOrNull(endedMs),
         writer,
+        ...hasOwners ? [ownerOf(record)] : [],
         ...id ? [id] : []
       ]
     })

@@ -16,6 +16,7 @@ import {
   keysOf,
   lastCommitIdSql,
   newWriter,
+  ownerOf,
   SERVER_SQL
 } from "./encodedRows.ts"
 import type { WriteKind } from "./GroupCommit.ts"
@@ -25,7 +26,7 @@ import { WAIT_FOR_DISK } from "./postgresSessions.ts"
 import type { Tables } from "./tables.ts"
 
 /** This condition is always true. Its side effect limits how long the statement waits for locked rows. */
-const SET_LOCK_TIMEOUT = `set_config('lock_timeout', '${SHARED_LOCK_MS}', true) <> ''`
+export const SET_LOCK_TIMEOUT = `set_config('lock_timeout', '${SHARED_LOCK_MS}', true) <> ''`
 
 /**
  * The parameter types for a process's row in the snapshot table: its sworm, name, data, version and commit id, and the
@@ -34,9 +35,9 @@ const SET_LOCK_TIMEOUT = `set_config('lock_timeout', '${SHARED_LOCK_MS}', true) 
 const ROW_TYPES = ["BYTEA", "BYTEA", "BYTEA", "BIGINT", "BYTEA", "BYTEA"]
 /**
  * The parameter types for a record of the store: its sworm, name, revision, data, aliases and groups, due time,
- * and the id of the write.
+ * the id of the write, and the owner.
  */
-const RECORD_TYPES = ["BYTEA", "BYTEA", "BIGINT", "BYTEA", "BYTEA", "BIGINT", "BIGINT"]
+const RECORD_TYPES = ["BYTEA", "BYTEA", "BIGINT", "BYTEA", "BYTEA", "BIGINT", "BIGINT", "BYTEA"]
 /**
  * The parameter types for an item of a process, such as an entry of a collection: the process's sworm and name, and the
  * item's key and value.
@@ -68,16 +69,25 @@ const fitsOneStatement = ({ commit: { items, record } }: EncodedCommit): boolean
 const cellsOfRecord = ({ name, record, sworm, writer }: EncodedName): ReadonlyArray<PackedCell> => {
   const keys = keysOf(record)
   const { data, dueMs, revision } = record
-  return [sworm, name, revision, data, keys === null ? null : toBytes(keys), integerOrNull(dueMs), writer]
+  return [
+    sworm,
+    name,
+    revision,
+    data,
+    keys === null ? null : toBytes(keys),
+    integerOrNull(dueMs),
+    writer,
+    ownerOf(record)
+  ]
 }
 
 const insertRecords = ({ names }: Tables, from: string, condition: string): string =>
-  `INSERT INTO ${names} AS n (sworm, name, revision, data, keys, due, writer)
-    SELECT v.column1, v.column2, v.column3, v.column4, convert_from(v.column5, 'UTF8'), v.column6, v.column7
+  `INSERT INTO ${names} AS n (sworm, name, revision, data, keys, due, writer, owner)
+    SELECT v.column1, v.column2, v.column3, v.column4, convert_from(v.column5, 'UTF8'), v.column6, v.column7, v.column8
     FROM ${from} WHERE ${condition}`
 
 const OR_REPLACE_RECORD = `ON CONFLICT (sworm, name) DO UPDATE SET revision = excluded.revision, data = excluded.data,
-  keys = excluded.keys, due = excluded.due, ended = NULL, writer = excluded.writer
+  keys = excluded.keys, due = excluded.due, ended = NULL, writer = excluded.writer, owner = excluded.owner
   WHERE n.revision = excluded.revision - 1 OR n.writer = excluded.writer`
 
 /**
@@ -169,7 +179,7 @@ export const recordStatements = (tables: Tables): (rows: ReadonlyArray<EncodedNa
   }
     ${OR_REPLACE_RECORD} RETURNING ${ROW_KEY_SQL.pg}, ${WAIT_FOR_DISK}`
   return (batch) =>
-    batch.every(({ record }) => isRecordSimple(record))
+    tables.hasOwners && batch.every(({ record }) => isRecordSimple(record))
       ? { sql, params: packedParams(RECORD_TYPES.length, sortedByPrimaryKey(batch).flatMap(cellsOfRecord)) }
       : undefined
 }

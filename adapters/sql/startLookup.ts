@@ -1,7 +1,6 @@
 /**
- * Reads everything that a process needs to start, in one statement. The statement returns the process's record
- * and its row. If another process uses the name as an alias, the statement also
- * returns that process's record.
+ * Reads everything that a process needs to start, in one statement: its record, its row, and the record of a process that
+ * has the name as an alias. An acquisition returns the same parts (`acquisitions.ts`).
  */
 import type { SnapshotStore } from "../../src/SnapshotStore.ts"
 import { Effect } from "effect"
@@ -9,6 +8,7 @@ import { MAX_REQUEST_BYTES } from "../../src/model/rows/pages.ts"
 import type { StoredParts } from "../../src/model/rows/transactions.ts"
 import type { SnapshotStoreError } from "../../src/SwormError.ts"
 import { BYTES, type Database, type Dialect, padToPowerOfTwo, rowsOf, type SqlRows } from "./database.ts"
+import { ownerColumns } from "./encodedRows.ts"
 import { isRowError } from "./errors.ts"
 import { GroupRead } from "./GroupRead.ts"
 import { selectWithData, SLICE_BYTES } from "./largeRows.ts"
@@ -23,6 +23,7 @@ interface LookUpRequest {
 }
 
 const COLUMNS = ["asked", "part", "name", "revision", "keys", "due", "ended"]
+const OWNER_COLUMNS = ["owner", "replaced"]
 
 /**
  * This name pads a batch, and matches nothing because it is not valid UTF-8. With `null` as padding, the driver would
@@ -39,8 +40,12 @@ export const makeStartLookup = (database: Database, tables: Tables): SnapshotSto
         ? [at, toBytes(sworm), toBytes(name), toBytes(ALIAS + name), Number(withRow)]
         : [at, PADDING_NAME, PADDING_NAME, PADDING_NAME, 0]
     )
-    const from = partsOfNames(tables, database.dialect, padToPowerOfTwo(requests).length)
-    return selectWithData(database, { columns: COLUMNS, from, params }).pipe(
+    const [{ dialect }, count] = [database, padToPowerOfTwo(requests).length]
+    const types = ["BIGINT", BYTES[dialect], BYTES[dialect], BYTES[dialect], "BIGINT"]
+    const maxRowBytes = Math.min(SLICE_BYTES, MAX_REQUEST_BYTES / count)
+    const from = `(WITH v AS (${rowsOf(types, count)}) ${partsOfNames(tables, dialect, String(maxRowBytes))}) parts`
+    const columns = tables.hasOwners ? [...COLUMNS, ...OWNER_COLUMNS] : COLUMNS
+    return selectWithData(database, { columns, from, params }).pipe(
       Effect.map((rows) => toStoredParts(rows, requests)),
       // If a row is corrupt, the read is repeated without the snapshot rows. The store's record must stay
       // readable, because it is needed to reset the process.
@@ -58,28 +63,32 @@ const bytesIn = ({ aliased, own, row }: StoredParts): number =>
   (own?.data.length ?? 0) + (aliased?.data.length ?? 0) + (row?.data?.length ?? 0)
 
 /**
- * Returns the SQL that selects, for each of `count` names, its record in the store, the record that has the name
- * as an alias, and its snapshot row. A snapshot's data is omitted if it exceeds its share of the response's size limit.
+ * Returns the SQL for the row `n` of `table` that belongs to each name of the table `v`. The join forces one primary-key
+ * search per name, since the planner might otherwise scan the whole table.
  */
-const partsOfNames = ({ keys, names, snapshots }: Tables, dialect: Dialect, count: number): string => {
-  const bytesType = BYTES[dialect]
-  // The join is written, in each dialect, so that it forces one primary-key search per name. The planner might
-  // otherwise scan the whole table.
-  const joinByName = (table: string, name: string): string =>
-    dialect === "pg"
-      ? `v, LATERAL (SELECT * FROM ${table} WHERE sworm = v.column2 AND name = ${name} OFFSET 0) n`
-      : `v CROSS JOIN ${table} n ON n.sworm = v.column2 AND n.name = ${name}`
-  const aliasOwnerSql = ownerOfAlias(keys, dialect, "v.column2", "v.column4")
-  const recordColumns = "n.name, n.revision, n.keys, n.due, n.ended, n.data"
-  const maxRowBytes = Math.min(SLICE_BYTES, MAX_REQUEST_BYTES / count)
-  return `(WITH v AS (${rowsOf(["BIGINT", bytesType, bytesType, bytesType, "BIGINT"], count)})
-    SELECT v.column1 AS asked, 'own' AS part, ${recordColumns} FROM ${joinByName(names, "v.column3")}
-    UNION ALL SELECT v.column1, 'aliased', ${recordColumns} FROM ${joinByName(names, aliasOwnerSql)}
-    UNION ALL SELECT v.column1, 'row', NULL, NULL, NULL, NULL, NULL, CASE WHEN length(n.data) <= ${maxRowBytes} THEN n.data END
-      FROM ${joinByName(snapshots, "v.column3")} WHERE v.column5 = 1) parts`
+export const joinByName = (dialect: Dialect, table: string, name = "v.column3"): string =>
+  dialect === "pg"
+    ? `LATERAL (SELECT * FROM ${table} WHERE sworm = v.column2 AND name = ${name} OFFSET 0) n ON true`
+    : `${table} n ON n.sworm = v.column2 AND n.name = ${name}`
+
+/**
+ * Returns the SQL that selects the parts of each name in the table `v`, whose first columns are the index of the request,
+ * the sworm, the name, the name as the key of an alias, and whether the row is wanted. The data of a row is omitted if it
+ * exceeds `maxRowBytes`.
+ */
+export const partsOfNames = (tables: Tables, dialect: Dialect, maxRowBytes: string, condition = "true"): string => {
+  const { keys, names, snapshots } = tables
+  const from = (table: string, name?: string): string =>
+    `FROM v ${dialect === "pg" ? "JOIN" : "CROSS JOIN"} ${joinByName(dialect, table, name)} WHERE ${condition}`
+  const columns = ["n.name", "n.revision", "n.keys", "n.due", "n.ended", ...ownerColumns(tables)]
+  return `SELECT v.column1 AS asked, 'own' AS part, ${columns.join(", ")}, n.data ${from(names)}
+    UNION ALL SELECT v.column1, 'aliased', ${columns.join(", ")}, n.data
+      ${from(names, ownerOfAlias(keys, dialect, "v.column2", "v.column4"))}
+    UNION ALL SELECT v.column1, 'row', ${"NULL, ".repeat(columns.length)}
+      CASE WHEN length(n.data) <= ${maxRowBytes} THEN n.data END ${from(snapshots)} AND v.column5 = 1`
 }
 
-const toStoredParts = (rows: SqlRows, requests: ReadonlyArray<LookUpRequest>): ReadonlyArray<StoredParts> => {
+export const toStoredParts = (rows: SqlRows, requests: ReadonlyArray<LookUpRequest>): ReadonlyArray<StoredParts> => {
   const partsByRequest = requests.map(({ withRow }): { -readonly [Part in keyof StoredParts]: StoredParts[Part] } => ({
     own: undefined,
     aliased: undefined,
@@ -89,7 +98,9 @@ const toStoredParts = (rows: SqlRows, requests: ReadonlyArray<LookUpRequest>): R
     const { asked, data, part } = row
     const at = Number(asked)
     if (part === "own" || part === "aliased") partsByRequest[at]![part] = recordOf(requests[at]!.sworm, row)
-    else partsByRequest[at]!.row = data instanceof Uint8Array ? { data: new Uint8Array(data) } : undefined
+    else if (part === "row") {
+      partsByRequest[at]!.row = data instanceof Uint8Array ? { data: new Uint8Array(data) } : undefined
+    }
   }
   return partsByRequest
 }

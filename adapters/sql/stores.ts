@@ -7,8 +7,8 @@ import { GroupCommit } from "./GroupCommit.ts"
 import { makeInsert } from "./import/insertions.ts"
 import type { ImportOptions } from "./import/options.ts"
 import { withImports } from "./import/withImports.ts"
+import { migrate } from "./migrate.ts"
 import { makeNames } from "./nameStore.ts"
-import { raiseVersion } from "./raiseVersion.ts"
 import { makeSnapshots } from "./snapshotStore.ts"
 import { MustExist, prepareTables, tablesOf, VERSION } from "./tables.ts"
 
@@ -21,13 +21,14 @@ export const makeStores = (
   imports: ImportOptions = {}
 ): Effect.Effect<Context.Context<SnapshotStore>, SnapshotStoreError, Scope.Scope> =>
   Effect.gen(function* () {
-    const tables = tablesOf(prefix, schema)
-    const { id, neededVersion } = yield* prepareTables(database, tables)
+    const { id, neededVersion } = yield* prepareTables(database, tablesOf(prefix, schema))
+    const [isOld, isTool] = [neededVersion < VERSION, yield* MustExist]
+    const tables = { ...tablesOf(prefix, schema), hasOwners: !(isOld && isTool) }
     const queue = new GroupCommit(database)
     yield* queue.run
     const names = makeNames(database, queue, tables, id)
     const snapshots = makeSnapshots(database, queue, tables, names)
-    if (neededVersion < VERSION && !(yield* MustExist)) yield* raiseVersion(database, tables, neededVersion, snapshots)
+    if (isOld && !isTool) yield* migrate(database, tables, snapshots)
     const insert = makeInsert(queue, tables, database.dialect)
     return Context.make(SnapshotStore, yield* withImports(snapshots, insert, imports))
   })

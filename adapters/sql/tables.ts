@@ -19,8 +19,8 @@ import {
 } from "./privileges.ts"
 import { revokeWebGrants, webGrantsSql } from "./webRoles.ts"
 
-/** The tables of the versions 1 and 2 are the same, but the nodes that need one or the other can't share them. */
-export const VERSION = 2
+/** Version 3 adds the owners of names. The versions 1 and 2 have the same tables, which their nodes can't share. */
+export const VERSION = 3
 
 /** This offset is added to `neededVersion` while `sworm copy` fills the tables, so that every release rejects them. */
 export const INCOMPLETE = 1_000_000
@@ -40,6 +40,8 @@ export interface Tables {
   /** The table that maps aliases and groups to names. */
   readonly keys: string
   readonly snapshots: string
+  /** This is `false` if a tool has opened tables before version 3, which it doesn't migrate. */
+  readonly hasOwners: boolean
 }
 
 /** Returns the names of the tables. `schema` and `prefix` must contain nothing that needs escaping. */
@@ -50,7 +52,8 @@ export const tablesOf = (prefix: string, schema?: string): Tables => {
     about: `${qualifiedPrefix}about`,
     names: `${qualifiedPrefix}names`,
     keys: `${qualifiedPrefix}keys`,
-    snapshots: `${qualifiedPrefix}snapshots`
+    snapshots: `${qualifiedPrefix}snapshots`,
+    hasOwners: true
   }
 }
 
@@ -59,10 +62,15 @@ export const tablesOf = (prefix: string, schema?: string): Tables => {
  */
 const indexOf = (table: string, name: string): string => `${table.split(".").at(-1)}_${name} ON ${table}`
 
-const createStatements = (
-  { about, keys, names, schema, snapshots }: Tables,
-  dialect: Dialect
-): ReadonlyArray<string> => {
+/** Returns the statements that add the owners of names to the tables of the versions 1 and 2. */
+export const addOwners = ({ names }: Tables, dialect: Dialect): ReadonlyArray<string> => [
+  `ALTER TABLE ${names} ADD COLUMN owner ${BYTES[dialect]}`,
+  `ALTER TABLE ${names} ADD COLUMN replaced BIGINT`,
+  `CREATE INDEX ${indexOf(names, "owned")} (sworm, owner, name) WHERE owner IS NOT NULL AND ended IS NULL`
+]
+
+const createStatements = (tables: Tables, dialect: Dialect): ReadonlyArray<string> => {
+  const { about, keys, names, schema, snapshots } = tables
   const bytesType = BYTES[dialect]
   // Without this option, SQLite would store a table that is little more than its key twice: as rows and as an index.
   const withoutRowId = dialect === "sqlite" ? " WITHOUT ROWID" : ""
@@ -78,6 +86,7 @@ const createStatements = (
     `CREATE INDEX ${indexOf(names, "living")} (sworm, name) WHERE ended IS NULL`,
     `CREATE INDEX ${indexOf(names, "due")} (sworm, due, name) WHERE due IS NOT NULL AND ended IS NULL`,
     `CREATE INDEX ${indexOf(names, "ended")} (ended) WHERE ended IS NOT NULL`,
+    ...addOwners(tables, dialect),
     `CREATE TABLE ${keys} (sworm ${bytesType} NOT NULL, key ${bytesType} NOT NULL, name ${bytesType} NOT NULL,
       PRIMARY KEY (sworm, key, name))${withoutRowId}`,
     `CREATE INDEX ${indexOf(keys, "name")} (sworm, name)`,
@@ -86,7 +95,7 @@ const createStatements = (
   ]
 }
 
-const withoutParams = (sql: string): Statement => ({ sql, params: [] })
+export const withoutParams = (sql: string): Statement => ({ sql, params: [] })
 
 export interface PreparedTables {
   /** The id of the store. */

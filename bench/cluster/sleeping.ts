@@ -38,6 +38,7 @@ const call = (place: string, names: number): SleepingCalls =>
 const copyFirst = (file: string, names: number): void => {
   const db = new DatabaseSync(file)
   db.exec("PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF")
+  db.exec("UPDATE sworm_names SET owner = NULL")
   for (const table of ["sworm_names", "sworm_snapshots"]) {
     const columns = db.prepare("SELECT name FROM pragma_table_info(?)").all(table).map(({ name }) => String(name))
     const copied = columns.map((name) => name === "name" ? "CAST('device ' || counter.i AS BLOB)" : `first.${name}`)

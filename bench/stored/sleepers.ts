@@ -41,6 +41,8 @@ export const storeSleepers = async (database: Database, count: number, how: Slee
   const { kind, place: { schema = "main" }, query } = database
   const bytes = (text: string): string => kind === "sqlite" ? `CAST(${text} AS BLOB)` : `convert_to(${text}, 'UTF8')`
   const isFirst = `name = ${bytes(`'${sleeperName(0)}'`)}`
+  // The first process was still in memory when its node stopped, but a sleeping process has no owner.
+  await query(`UPDATE ${schema}.sworm_names SET owner = NULL`)
   for (
     const table of ["names", "snapshots", ...how === "inGroup" ? ["keys"] : []].map((name) => `${schema}.sworm_${name}`)
   ) {

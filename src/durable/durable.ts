@@ -21,26 +21,32 @@ import { RowWriter } from "./commit/rowWriter.ts"
 import { RowConflicts } from "./conflicts.ts"
 import { storedEnd } from "./end.ts"
 import { durableExit } from "./exit.ts"
+import { Acquisitions } from "./names/acquisitions.ts"
 import { DurableNames } from "./names/durableNames.ts"
 import { Lives } from "./names/lives.ts"
 import { undoLostDeletions } from "./names/lostDeletions.ts"
 import { NameLookups } from "./names/nameLookups.ts"
 import { SleepScheduler } from "./names/sleep.ts"
-import { wakeOnGossip } from "./names/wakeOnGossip.ts"
-import { type StartWoken, wakeOnStrictBackend } from "./names/wakeOnStrictBackend.ts"
+import { OwnedNames } from "./names/ownedNames.ts"
+import { ownerBackendOf } from "./names/ownerBackend.ts"
+import { UnstartedLives } from "./names/unstartedLives.ts"
 import { Waker } from "./names/waker.ts"
-import { RowPrefetch } from "./names/rowPrefetch.ts"
+import { type StartWoken, Wakes } from "./names/wakes.ts"
+import { AcquiredRows } from "./store/acquiredRows.ts"
 import { RowRestorer } from "./restore/rowRestorer.ts"
 import { RowStore } from "./store/rowStore.ts"
 import { Sweeper } from "./store/sweeper.ts"
 
 /** The durable kind, with the parts that the features and the listeners of the node use. */
 export interface DurableParts {
-  /** The kind and its rows are `undefined` on a node without a store. */
+  /** The first four are `undefined` on a node without a store. */
   readonly kind: Kind | undefined
   readonly rows: RowStore | undefined
   readonly sweeper: Sweeper | undefined
+  readonly starts: DurableStarts | undefined
   readonly durable: DurableNames
+  readonly owned: OwnedNames
+  readonly unstarted: UnstartedLives
   readonly lives: Lives
   readonly nameLookups: NameLookups
   readonly waker: Waker
@@ -73,38 +79,51 @@ export const makeDurable = (core: Core, dependencies: DurableDependencies): Dura
     removeDeleted: new LateBound()
   }
   const lives = new Lives(core, durable, rows)
-  const prefetch = new RowPrefetch(core)
-  const nameLookups = new NameLookups(core, durable, prefetch, rows)
-  const { authority } = core.parts
-  const backend = authority === undefined
-    ? wakeOnGossip(core)
-    : wakeOnStrictBackend(core, authority, { durable, lives, nameLookups, startWoken: upcalls.startWoken })
-  const waker = new Waker(core, backend, durable, nameLookups)
+  const backend = ownerBackendOf(core)
+  const unstarted = new UnstartedLives(core, durable, rows)
+  const owned = new OwnedNames(core, backend, durable, unstarted)
+  const nameLookups = new NameLookups(core, durable, owned, rows)
+  const acquisitions = new Acquisitions({ core, backend, durable, owned, rows })
+  const acquiredRows = new AcquiredRows()
+  const ownership = { core, acquiredRows, acquisitions, backend, durable, nameLookups, owned }
+  const wakes = new Wakes({ ...ownership, startWoken: upcalls.startWoken })
+  const waker = new Waker(core, { ...ownership, wakes })
   const sleepScheduler = new SleepScheduler(core, durable, exits)
-  const parts = { rows, durable, lives, nameLookups, waker, sleepScheduler, upcalls }
+  const parts = { rows, durable, lives, nameLookups, owned, unstarted, waker, sleepScheduler, upcalls }
+  if (rows === undefined) return { ...parts, kind: undefined, starts: undefined, sweeper: undefined }
+  const sweeper = new Sweeper(core, rows)
+  const pruner = new DedupPruner(core.parts)
+  const starts = new DurableStarts({ ...ownership, lives, pruner, rows, unstarted, wakes })
   return {
     ...parts,
-    sweeper: rows && new Sweeper(core, rows),
-    kind: rows && makeKind(core, dependencies, { ...parts, rows, prefetch })
+    starts,
+    sweeper,
+    kind: makeKind(core, dependencies, { ...parts, acquiredRows, acquisitions, pruner, rows, starts })
   }
+}
+
+interface DurableKindParts extends Omit<DurableParts, "kind" | "sweeper"> {
+  readonly acquiredRows: AcquiredRows
+  readonly acquisitions: Acquisitions
+  readonly pruner: DedupPruner
+  readonly rows: RowStore
+  readonly starts: DurableStarts
 }
 
 const makeKind = (
   core: Core,
   { exits, inMemory, snapshotQueue }: DurableDependencies,
-  parts: Omit<DurableParts, "kind" | "sweeper"> & { readonly rows: RowStore; readonly prefetch: RowPrefetch }
+  parts: DurableKindParts
 ): Kind => {
-  const { durable, rows, sleepScheduler, upcalls } = parts
+  const { durable, rows, sleepScheduler, starts, upcalls } = parts
   const rejected = new RejectedInstances(core, exits, rows, upcalls.removeDeleted)
   durable.onRefusal.connect((...rejection) => rejected.onRecordRejected(...rejection))
   const records = new RecordWriter({ core, durable })
   const rowWriter = new RowWriter({ ...parts, core, records, rejected })
-  const pruner = new DedupPruner(core.parts)
-  const starts = new DurableStarts({ ...parts, core, pruner })
   return {
     begin: (command, steps) => starts.begin(command, steps),
     commit: new RowCommitter({ ...parts, core, records, rowWriter, snapshotQueue, markSends: upcalls.markSends }),
-    restore: new RowRestorer({ ...parts, core, pruner, inMemory: inMemory.restore }),
+    restore: new RowRestorer({ ...parts, core, inMemory: inMemory.restore }),
     conflicts: new RowConflicts(core, inMemory.conflicts),
     exit: durableExit(inMemory.exit, sleepScheduler),
     end: storedEnd({ ...parts, core, rowWriter })

@@ -57,7 +57,8 @@ const storedProcesses = (store: SnapshotStore, sworm: string): StoreScan<StoredP
 /** A deletion that was stored in two steps may show in only one of the row and the record. */
 const isDeleted = ({ row, stored }: StoredProcess): boolean => {
   const record = decoded(stored)
-  if (record === undefined) return false
+  // A record without any registration only reserves its name.
+  if (record === undefined || deletionOf(record).registrations.length === 0) return false
   return record.claim === undefined
     ? row === undefined || isEmptyRow(row) || isRowErasedByDeletion(row, deletionOf(record))
     : row !== undefined && isEmptyRow(row) && headShowsDeleted(row.head, record.claim.registrations)

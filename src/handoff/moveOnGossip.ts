@@ -3,12 +3,12 @@ import { Exit } from "effect"
 import type { MoveBackend } from "./moveBackend.ts"
 
 export const moveOnGossip: MoveBackend = {
-  allowsBatches: true,
+  allowsBatch: () => true,
   awaitsName: () => false,
   awaitClaim: () => Exit.void,
   saveState: () => Exit.void,
   discardState: () => {},
-  commitIfReleased: (_, commit) => commit,
+  isReleased: () => Exit.succeed(true),
   awaitLiveClaims: () => Exit.void,
   onHandedOver: () => {}
 }

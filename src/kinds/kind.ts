@@ -107,10 +107,10 @@ export interface Restorer {
    */
   usesStore(claim: Claim): boolean
   /**
-   * Runs before a failover on a strict backend, while this node owns the name. Returns `true` if the name's claims were
-   * outdated and have been replaced, so that the failover has to be decided again.
+   * Acquires the name in the kind's store, once a strict backend has given it to this node for a failover. Returns the lowest
+   * epoch that the store accepts, or `"replaced"` if the name's claims were outdated, so that the failover is decided again.
    */
-  replaceStaleClaims(slot: NameSlot): Effect.Effect<boolean, string>
+  acquire(slot: NameSlot): Effect.Effect<number | "replaced", string>
   /** Returns the newest state, or `undefined` if there is nothing to search. */
   find(request: RestoreRequest): Effect.Effect<Recovery> | undefined
 }

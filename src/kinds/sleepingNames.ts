@@ -27,10 +27,15 @@ export interface SleepingNames {
   /** Looks up a name, and wakes its process if it exists. */
   wake(sworm: string, name: string): Effect.Effect<WakeResult>
   /**
-   * Begins a `wake` immediately. `timeoutMs` is the timeout of a call that may be rejected under overload. `ensures` is
-   * the process type that the call registers if the name is absent.
+   * Begins a `wake` immediately. `timeoutMs` is the timeout of a call that may be rejected under overload. `ensures` says
+   * whether the call registers the name if it is absent.
    */
-  beginWake(sworm: string, name: string, timeoutMs?: number, ensures?: string): Effect.Effect<WakeResult>
+  beginWake(sworm: string, name: string, timeoutMs?: number, ensures?: boolean): Effect.Effect<WakeResult>
+  /**
+   * Makes this node the owner of a name in the store, so that no durable process starts under it. The result is `"absent"`
+   * if the name was free. The caller must hold the name's lock until it has written a claim with that name or alias.
+   */
+  reserve(sworm: string, name: string, aliasOf?: string): Effect.Effect<WakeResult>
   /** Returns why it is unknown whether a name exists, if its last lookup failed. */
   lookupError(sworm: string, name: string): string | undefined
 }

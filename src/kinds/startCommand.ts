@@ -17,6 +17,8 @@ export interface StartCommand {
   readonly epoch: number
   /** The hybrid-clock timestamp of the registration, which orders claims with the same epoch. */
   readonly start: number
+  /** Whether a call on this node starts the process, so that no other node waits for its claim. */
+  readonly isForCall?: boolean | undefined
 }
 
 /** The outcome of an attempt to register a name; `RETRY` if it has to be repeated. */
@@ -28,17 +30,21 @@ export const onRefused = ({ ref }: Refused): StartAttempt =>
 
 /** The steps of a start that both kinds share (`registry/start.ts`). The kind locks the name, and orders the steps. */
 export interface StartSteps {
-  /**
-   * Runs `start` while no other node can start the process. `readAhead` runs while a strict backend grants the name.
-   */
-  readonly asOwner: (command: StartCommand, start: () => StartAttempt, readAhead: () => void) => StartAttempt
+  /** Runs `start` while the backend lets no other node start the process. */
+  readonly asOwner: (command: StartCommand, start: () => StartAttempt) => StartAttempt
   /** Returns the outcome if the process must not start here now. */
   readonly refusal: (command: StartCommand) => StartAttempt | undefined
-  /** Runs `init`, and continues with the new instance and its claim, unless the name has been taken meanwhile. */
+  /** Returns the first claim of a process that has not started yet. */
+  readonly claimOf: (command: StartCommand) => Claim
+  /**
+   * Runs `init`, and continues with the new instance and its claim, unless the name has been taken meanwhile. If the claim
+   * is `stored` already, the instance gets its epoch.
+   */
   readonly initialize: (
     command: StartCommand,
     restored: RestoredState | undefined,
-    next: (process: LocalProcess, claim: Claim) => StartAttempt
+    next: (process: LocalProcess, claim: Claim) => StartAttempt,
+    stored?: Claim
   ) => StartAttempt
   /** Completes the first claim of a process that a transaction registers. */
   readonly firstClaimOfLife: (claim: Claim) => Claim

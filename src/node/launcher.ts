@@ -11,7 +11,7 @@ import type { TimerList } from "../protocol/rules/timers.ts"
 import { keyOf } from "../protocol/table/keyOf.ts"
 import { type ProcessRef, StartFailed, TooManyProcesses, type Unavailable } from "../SwormError.ts"
 import { countProcess, onExitOfBegun } from "../util/effect/effectInternals.ts"
-import { isSuccessExit } from "../util/effect/exits.ts"
+import { catchAsDefect, isSuccessExit } from "../util/effect/exits.ts"
 import type { ClosingProcesses } from "./closingProcesses.ts"
 import type { CoreParts } from "./coreParts.ts"
 import type { EventReporter } from "./eventReporter.ts"
@@ -97,11 +97,12 @@ export class Launcher {
   ): Effect.Effect<LocalProcess, StartFailure> {
     const { authority } = this.#core.parts
     if (authority === undefined) return this.startNow(sworm, name, spec, epoch, state, timers)
-    return Effect.flatMap(authority.acquire(sworm, name, epoch), (acquired) =>
-      Effect.onError(
-        Effect.suspend(() => this.startNow(sworm, name, spec, acquired.epoch, state, timers)),
-        () => Effect.sync(() => authority.release(sworm, name))
-      ))
+    return Effect.flatMapEager(authority.acquire(sworm, name, epoch), (acquired) => {
+      const started = catchAsDefect(() => this.startNow(sworm, name, spec, acquired.epoch, state, timers))
+      return isSuccessExit(started) ? started : onExitOfBegun(started, (exit) => {
+        if (exit._tag === "Failure") authority.release(sworm, name)
+      })
+    })
   }
 
   /**

@@ -10,6 +10,7 @@ import type {
 import type { NoResponse } from "../messaging/requests/requests.ts"
 import { Method } from "../messaging/requests/table.ts"
 import type { Core } from "../node/core.ts"
+import { areAllHostsDurable } from "../node/placement/durableHosts.ts"
 import { RETRY, tryAgain } from "../node/retries.ts"
 import { nodeOf, type RegistrationId, type SectionId } from "../protocol/rules/ids.ts"
 import { nameKey } from "../protocol/wire/wire.ts"
@@ -37,6 +38,8 @@ export interface PendingRegistration {
   isReplicating: boolean
   /** Whether the last attempt has found the name taken by a process that is being deleted. */
   awaitsDeletion: boolean
+  /** Whether a call through `ensure` makes the registration, and follows it immediately. */
+  isForCall: boolean
 }
 
 export type FirstResponse = RequestWithResponse<RegisterRequest, AttemptOutcome>
@@ -64,12 +67,14 @@ export class RegistrationAttempts {
 
   /** Begins an attempt. `firstResponse` is the response to a request that was sent ahead. */
   begin(pending: PendingRegistration, firstResponse?: FirstResponse): StartAttempt {
-    const { reg, registration } = pending
+    const { isForCall, reg, registration } = pending
     const { members, node } = this.#core.parts
     const registrar = firstResponse?.node ?? this.#registrarOf(pending)
     if (registrar === undefined) return this.#retryUnlessAllLeave(pending)
     const view = firstResponse?.body.view ?? members.view().hash
-    if (registrar === node.id) return this.#registrar.serve({ view, reg, registration, caller: node.section })
+    if (registrar === node.id) {
+      return this.#registrar.serve({ view, reg, registration, caller: node.section, isForCall })
+    }
     const registered = firstResponse?.response._tag === "Success"
       ? registrationOfOutcome(firstResponse.response.value)
       : undefined
@@ -119,12 +124,15 @@ export class RegistrationAttempts {
 
   /**
    * Selects the registrar of a name. Returns `undefined` until this node is synced, since its list of members may be
-   * incomplete. This node stands in for a registrar that is cut off, unless the name's holder is cut off too: that node
-   * may have died while it was deleting the process.
+   * incomplete. A durable process needs none, since its record decides. This node also stands in for a registrar that is
+   * cut off, unless the name's holder is cut off too: that node may have died while it was deleting the process.
    */
-  #registrarOf({ reg, registration: { name, sworm } }: PendingRegistration): string | undefined {
-    const { directory, members, node, sections } = this.#core.parts
+  #registrarOf({ reg, registration: { name, spec, sworm } }: PendingRegistration): string | undefined {
+    const { hosts, parts: { directory, members, node, sections } } = this.#core
     const registrar = sections.synced && members.self().synced ? registrarOf(members, name) : undefined
+    const isDecidedByRecord = spec !== undefined && areAllHostsDurable(hosts, directory, sworm) &&
+      !directory.isClaimed(sworm, name)
+    if (registrar !== undefined && isDecidedByRecord) return node.id
     if (!isCutOff(members, registrar)) return registrar
     const top = directory.slot(sworm, name)?.top
     const awaitsHolder = top !== undefined && isCutOff(members, nodeOf(top.section)) &&

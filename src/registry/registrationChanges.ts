@@ -3,6 +3,7 @@
  * is the only node that writes its claim (failure history H28 in protocol.md).
  */
 import { Effect, Exit, Fiber } from "effect"
+import type { SleepingNames } from "../kinds/sleepingNames.ts"
 import type { Location } from "../messaging/calls/locator.ts"
 import { Method } from "../messaging/requests/table.ts"
 import type { Core } from "../node/core.ts"
@@ -67,8 +68,10 @@ export class RegistrationChanges {
   readonly #lookups: Lookups
   readonly #leases: Leases
   readonly #vacantLeases: VacantLeases
+  readonly #sleeping: SleepingNames
 
-  constructor(core: Core, lookups: Lookups, leases: Leases, vacantLeases: VacantLeases) {
+  constructor(core: Core, lookups: Lookups, leases: Leases, vacantLeases: VacantLeases, sleeping: SleepingNames) {
+    this.#sleeping = sleeping
     this.starts = new StartDeadlocks(core)
     this.#core = core
     this.#lookups = lookups
@@ -135,7 +138,10 @@ export class RegistrationChanges {
       const vacancy = change._tag === "Renew" ? this.#vacancyOf(sworm, name) : undefined
       const location = vacancy ?? (yield* this.#holderOf(sworm, name))
       if (location === RETRY) return RETRY
-      if (this.#lifeOf(sworm, location.name) > maxLife) return yield* new NotRegistered({ sworm, name })
+      // A process that has started under the alias's name meanwhile sends the alias back to its registrar.
+      const isOutdated = this.#lifeOf(sworm, location.name) > maxLife ||
+        (change._tag === "Alias" && directory.slot(sworm, change.alias)?.top !== undefined)
+      if (isOutdated) return yield* new NotRegistered({ sworm, name })
       if (location.section === node.section) {
         const version = yield* this.#applyChange(sworm, location.name, change)
         return version === RETRY ? RETRY : { section: node.section, version }
@@ -271,6 +277,27 @@ export class RegistrationChanges {
    * returned, from changing a process that was registered under the same name later.
    */
   #applyChange(sworm: string, name: string, change: Change, maxLife = Infinity): Effect.Effect<number | typeof RETRY> {
+    const applied = this.#changeClaim(sworm, name, change, maxLife)
+    return change._tag === "Alias"
+      ? Effect.suspend(() => this.#withReservedAlias(sworm, name, change.alias, applied))
+      : applied
+  }
+
+  /** Owns an alias in the store while the claim gets it, since a durable process could otherwise start under that name. */
+  #withReservedAlias(
+    sworm: string,
+    name: string,
+    alias: string,
+    apply: Effect.Effect<number | typeof RETRY>
+  ): Effect.Effect<number | typeof RETRY> {
+    const { nameLocks, names, parts: { directory } } = this.#core
+    if (!directory.isStored(sworm) || names.extras(sworm, name)?.aliases.includes(alias) === true) return apply
+    const reserveAndApply = () =>
+      Effect.flatMap(this.#sleeping.reserve(sworm, alias, name), (reserved) => reserved === "absent" ? apply : tryAgain)
+    return nameLocks.run(sworm, alias, reserveAndApply) ?? tryAgain
+  }
+
+  #changeClaim(sworm: string, name: string, change: Change, maxLife: number): Effect.Effect<number | typeof RETRY> {
     return Effect.suspend((): Effect.Effect<number | typeof RETRY> => {
       const isRenewal = change._tag === "Renew" && this.#lifeOf(sworm, name) <= maxLife
       const vacantRenewal = isRenewal ? this.#vacantLeases.renew(sworm, name) : undefined

@@ -25,13 +25,8 @@ export interface StartBackend {
 
   // ---- on the host
 
-  /** Runs `start` while no other node can start the process. `readAhead` runs while the backend grants the name. */
-  readonly asOwner: (
-    command: StartCommand,
-    minEpoch: number,
-    start: () => StartAttempt,
-    readAhead: () => void
-  ) => StartAttempt
+  /** Runs `start` while the backend lets no other node start the process. */
+  readonly asOwner: (command: StartCommand, minEpoch: number, start: () => StartAttempt) => StartAttempt
   /** Runs `claim` for an adopted name, with the lowest epoch that the backend allows. */
   readonly grantAdopted: (
     command: StartCommand,

@@ -23,11 +23,8 @@ export const startOnStrictBackend = (core: Core, authority: Authority): StartBac
     sendsRequestsAhead: false,
     deadlines: authority.deadlines,
     watchLease: () => authority.watchLease(),
-    // The name is acquired first. Otherwise another node could start the process and put it to sleep between this node's
-    // reads of the store and its start.
-    asOwner: ({ registration: { name, sworm } }, minEpoch, start, readAhead) => {
+    asOwner: ({ registration: { name, sworm } }, minEpoch, start) => {
       if (core.parts.directory.isClaimed(sworm, name)) return start()
-      readAhead()
       return Effect.catch(authority.owning(sworm, name, minEpoch, Effect.suspend(start)), retryIfUnowned)
     },
     grantAdopted: ({ registration: { name, sworm } }, minEpoch, claim) =>

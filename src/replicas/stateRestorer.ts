@@ -70,8 +70,8 @@ export class StateRestorer implements Restorer {
     return false
   }
 
-  replaceStaleClaims(): Effect.Effect<boolean> {
-    return Exit.succeed(false)
+  acquire(): Effect.Effect<number> {
+    return Exit.succeed(0)
   }
 
   /** Returns the newest state, and makes replicas reject snapshots of earlier epochs from now on. */

@@ -12,6 +12,7 @@ const REQUIRED: Readonly<Record<Exclude<keyof SnapshotStore, "isInMemory" | "ser
   commit: true,
   fence: true,
   lookUp: true,
+  acquire: true,
   range: true,
   items: true,
   firstSworm: true,

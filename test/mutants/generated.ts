@@ -93,7 +93,7 @@ export const generatedMutants: ReadonlyArray<Mutant> = [
     ...ofPrograms,
     edits: edit(
       "src/handoff/moveOnStrictBackend.ts",
-      "if (!withState) return Exit.void",
+      "if (!withState || hasRow(process)) return Exit.void",
       "if (withState || !withState) return Exit.void"
     )
   },

@@ -2,7 +2,9 @@
 import { edit, type Mutant } from "./mutant.ts"
 
 const registrar = "src/registry/registrar.ts"
-const firstCalls = "test/engine/durable/names/firstCalls.long.test.ts"
+const acquisitions = "src/durable/names/acquisitions.ts"
+const announcements = "test/engine/durable/names/announcements.test.ts"
+const starts = "test/engine/durable/names/starts.test.ts"
 
 export const registrationMutants: ReadonlyArray<Mutant> = [
   {
@@ -240,32 +242,39 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/supervisor/unregisteredFailures.long.test.ts", "data is kept for another process"]
   },
   {
-    id: "first-response-before-claim",
-    what: "the first caller of a new name gets its response before the store has the claim",
+    id: "living-owner-replaced",
+    what: "a node replaces the owner of a durable name without asking it",
     rule: "R1",
     edits: edit(
-      "src/messaging/calls/firstCalls.ts",
-      "Effect.flatMap(register!(), (isRegistered) => {",
-      "Effect.flatMap(Effect.raceFirst(register!(), Effect.as(Fiber.await(fiber), true)), (isRegistered) => {"
+      acquisitions,
+      `if (ownership !== "left") return ownership === "registering"`,
+      `if (false) return ownership === "registering"`
     ),
-    test: [firstCalls, "only once the registry entry is stored as well"]
+    test: [announcements, "keeps its name"]
   },
   {
-    id: "committed-turn-denied",
-    what: "a first call whose turn is committed fails with the error of its registration",
+    id: "acquisition-outlives-lease",
+    what: "a process starts from an acquisition that its node has sent under an earlier lease",
     rule: "R1",
-    edits: edit("src/messaging/calls/firstCalls.ts", "if (hasBegun) return", "if (hasBegun && isRegistered) return"),
-    test: [firstCalls, "if the registration fails afterwards"]
+    edits: edit(acquisitions, "backend.term() === term ?", "true ?"),
+    test: [announcements, "after its node has lost its lease"]
   },
   {
-    id: "first-call-outlives-caller",
-    what: "the first call of a new name goes on after its caller has left",
+    id: "failed-init-keeps-name",
+    what: "a durable name stays registered after its first init has failed",
+    rule: "R1",
+    edits: edit("src/durable/begin.ts", "start.life && unstarted.end(", "false && unstarted.end("),
+    test: [starts, "a failed init frees the name"]
+  },
+  {
+    id: "alias-not-reserved",
+    what: "an alias is given without owning its name in the store",
     rule: "R1",
     edits: edit(
-      "src/messaging/calls/firstCalls.ts",
-      "(response, () => fiber.interruptUnsafe())",
-      "(response, () => {})"
+      "src/registry/registrationChanges.ts",
+      `return change._tag === "Alias"`,
+      `return change._tag === "Alias" && false`
     ),
-    test: [firstCalls, "is interrupted as soon as its caller leaves"]
+    test: [starts, "under a name that is an alias"]
   }
 ]

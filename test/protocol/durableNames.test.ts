@@ -150,7 +150,7 @@ describe("writing to a durable name's record", () => {
 
 describe("a durable name's record", () => {
   it("decodes to what was written, and invalid data is rejected", () => {
-    const record = after(ending(A, 5, "1"), running(B, 6, "2", "#6"))
+    const { owner: _, ...record } = after(ending(A, 5, "1"), running(B, 6, "2", "#6"))
     assert.deepStrictEqual(decodeDurableName(encodeDurableName(record)), record)
     assert.throws(() => decodeDurableName(Uint8Array.of(1, 2, 3)))
     assert.throws(() => decodeDurableName(encodeDurableName({ ...record, holder: 7 as unknown as string })), BadFrame)

@@ -42,7 +42,7 @@ const upgradesStore = Effect.fnUntraced(function* (options: object, rejection: R
   const today = yield* start("today", options)
   yield* today.stop
   expect([old.count, restarted.count, today.count]).toEqual([1, 2, 3])
-  expect((yield* start("0.7.0", options)).error).toMatch(/tables are of version 2.*Update Sworm/)
+  expect((yield* start("0.7.0", options)).error).toMatch(/tables are of version 3.*Update Sworm/)
 })
 
 /** Without a store, only the backend shows the older node. */
@@ -72,7 +72,7 @@ needing(onNode, withPostgres).live(
 )
 
 needing(onNode, withPostgres).live(
-  "a role that doesn't own the tables gets the statement that upgrades them",
+  "a role that doesn't own the tables gets the statements that upgrade them",
   () =>
     Effect.gen(function* () {
       const { url } = yield* startServer()
@@ -82,7 +82,7 @@ needing(onNode, withPostgres).live(
       expect(psql(url, grants)).toBeDefined()
       const asApp = { database: Object.assign(new URL(url), { username: "app" }).href, ...listening }
       const { error } = yield* start("today", asApp)
-      expect(psql(url, /run as that role: (.*)/.exec(error!)![1]!)).toBe("UPDATE 2")
+      expect(psql(url, /run as that role: (.*)/.exec(error!)![1]!)).toMatch(/COMMIT$/)
       expect((yield* start("today", asApp)).count).toBe(2)
     }),
   timeout_ms

@@ -24,7 +24,7 @@ export interface TableLayout {
 
 /**
  * The layouts of all tables except `about`. Responses to idempotent calls are rows of `snapshots`, and the tombstones
- * of deleted processes are rows of `names`.
+ * of deleted processes are rows of `names`. The column `owner` is left out, since no node runs during a copy.
  */
 export const layouts: ReadonlyArray<TableLayout> = [
   {
@@ -38,7 +38,8 @@ export const layouts: ReadonlyArray<TableLayout> = [
       keys: "json",
       due: "integer",
       ended: "integer",
-      writer: "integer"
+      writer: "integer",
+      replaced: "integer"
     }
   },
   { name: "keys", keyLength: 3, columns: { sworm: "bytes", key: "bytes", name: "bytes" } },
@@ -64,11 +65,13 @@ export const areSame = (a: ReadonlyArray<CopiedRow>, b: ReadonlyArray<CopiedRow>
 /** Reads one table of a store in batches, in the order of its primary key. */
 export class StoreTable {
   readonly #database: Database
+  readonly #hasOwners: boolean
   readonly layout: TableLayout
   readonly name: string
 
   constructor(database: Database, tables: Tables, layout: TableLayout) {
     this.#database = database
+    this.#hasOwners = tables.hasOwners
     this.layout = layout
     this.name = tables[layout.name]
   }
@@ -97,7 +100,10 @@ export class StoreTable {
       const limit = "data" in this.layout.columns
         ? countFittingRows((yield* select("length(data) AS bytes", ROWS_MAX)).map(({ bytes }) => Number(bytes)))
         : ROWS_MAX
-      const rows = yield* select(columns.map(([column]) => column).join(", "), limit)
+      const selected = columns.map(([column]) =>
+        column === "replaced" && !this.#hasOwners ? "NULL AS replaced" : column
+      )
+      const rows = yield* select(selected.join(", "), limit)
       return rows.map((row) => columns.map(([column, kind]) => cellOf(row[column], kind)))
     })
   }

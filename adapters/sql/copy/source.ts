@@ -38,8 +38,7 @@ export const openSource = Effect.fnUntraced(function* (
     ([row]) => row!["data_version"]
   )
   const initialVersion = yield* readDataVersion
-  yield* checkTables(database, file, prefix)
-  const tables = tablesOf(prefix)
+  const tables = yield* checkTables(database, file, prefix)
   const about = yield* readAboutTable(database, tables)
   if (!about.has("id")) {
     return yield* failWith(`the store in ${file} has no id: it is damaged, put a backup in its place`)
@@ -65,7 +64,7 @@ const isInUse = (file: string): Effect.Effect<boolean> =>
     { onFailure: ({ detail }) => detail.includes("database is locked"), onSuccess: () => false }
   )
 
-/** Rejects a store whose tables or columns differ from this release's, since unknown data would not be copied. */
+/** Returns the store's tables. Rejects tables and columns that this release doesn't know, which would not be copied. */
 const checkTables = Effect.fnUntraced(function* (database: Database, file: string, prefix: string) {
   const rows = yield* database.read({
     sql: `SELECT t.name || '.' || c.name AS name FROM sqlite_master t, pragma_table_info(t.name) c
@@ -78,12 +77,14 @@ const checkTables = Effect.fnUntraced(function* (database: Database, file: strin
   }
   const knownColumns = [{ name: "about", columns: { key: "", value: "" } }, ...layouts]
     .flatMap(({ columns, name }) => Object.keys(columns).map((column) => `${prefix}${name}.${column}`))
-  const missingColumn = knownColumns.find((name) => !foundColumns.delete(name))
+  const hasOwners = foundColumns.delete(`${prefix}names.owner`)
+  const missingColumn = knownColumns
+    .find((name) => !foundColumns.delete(name) && (hasOwners || name !== `${prefix}names.replaced`))
   if (missingColumn !== undefined) {
     return yield* failWith(`${file} lacks ${missingColumn}: it is damaged, put a backup in its place`)
   }
   const [unknownColumn] = foundColumns
-  if (unknownColumn === undefined) return
+  if (unknownColumn === undefined) return { ...tablesOf(prefix), hasOwners }
   return yield* failWith(
     `${file} has ${unknownColumn}, which this release of Sworm doesn't know: copy it with the release that has written it, or ` +
       `give tables of your own a name that doesn't begin with "${prefix}"`

@@ -9,6 +9,7 @@
 import { Effect } from "effect"
 import { SnapshotStoreError } from "../../../src/SwormError.ts"
 import type { Database, Statement } from "../database.ts"
+import { migrateTables } from "../migrate.ts"
 import { INCOMPLETE, prepareTables, type Tables, VERSION } from "../tables.ts"
 import { type ColumnKind, type CopiedRow, layouts, readAboutTable, StoreTable } from "./rows.ts"
 
@@ -37,6 +38,8 @@ export class CopyTarget {
   readonly #database: Database
   readonly #aboutTable: string
   readonly #neededVersion: number
+  /** Migrates the tables if an earlier release has created them. */
+  readonly #migrate: Effect.Effect<unknown, SnapshotStoreError>
   /**
    * The row that must be in the metadata table `about` for a write to take effect, which prevents two copy commands
    * from writing at the same time. `begin` replaces the row that was found there with this command's own token.
@@ -48,12 +51,15 @@ export class CopyTarget {
 
   private constructor(database: Database, tables: Tables, about: ReadonlyMap<string, string>, id: string) {
     const copyToken = about.get("copy") ?? COMPLETE
+    const version = Number(about.get("neededVersion")) % INCOMPLETE
     this.#database = database
     this.#aboutTable = tables.about
-    this.#neededVersion = Math.max(VERSION, Number(about.get("neededVersion")) % INCOMPLETE)
+    this.#neededVersion = Math.max(VERSION, version)
+    this.#migrate = version < VERSION ? migrateTables(database, tables, INCOMPLETE + VERSION) : Effect.void
     this.#guardRow = copyToken === COMPLETE ? ["id", about.get("id")!] : ["copy", copyToken]
-    this.tables = layouts.map((layout) => new StoreTable(database, tables, layout))
     this.isComplete = copyToken === COMPLETE && about.get("id") === id
+    const hasOwners = version >= VERSION || !this.isComplete
+    this.tables = layouts.map((layout) => new StoreTable(database, { ...tables, hasOwners }, layout))
   }
 
   /**
@@ -104,10 +110,8 @@ export class CopyTarget {
   begin(source: ReadonlyMap<string, string>): Effect.Effect<void, SnapshotStoreError> {
     const copyToken: AboutRow = ["copy", crypto.randomUUID()]
     const copiedAboutRows = [...source].filter(([key]) => !UNCOPIED_ABOUT_KEYS.includes(key))
-    return Effect.map(
-      this.#setAbout([...copiedAboutRows, ["neededVersion", String(INCOMPLETE + this.#neededVersion)], copyToken]),
-      () => void (this.#guardRow = copyToken)
-    )
+    const rows = [...copiedAboutRows, ["neededVersion", String(INCOMPLETE + this.#neededVersion)] as const, copyToken]
+    return Effect.map(Effect.andThen(this.#migrate, this.#setAbout(rows)), () => void (this.#guardRow = copyToken))
   }
 
   /** Gathers planner statistics. They only make the first queries faster, so a failure is ignored. */

@@ -77,6 +77,17 @@ export class RowImport {
           withRow ? Effect.isSuccess(this.move(sworm, name)) : Effect.succeed(false),
           (isMoved) => store.lookUp(sworm, name, isMoved)
         ),
+      // If the move fails, no first row is inserted, and the read of the row reports the failure.
+      acquire: (acquisition) =>
+        Effect.flatMap(
+          Effect.isSuccess(this.move(acquisition.sworm, acquisition.name)),
+          (isMoved) =>
+            isMoved
+              ? store.acquire(acquisition)
+              : acquisition.first?.row === undefined
+              ? store.acquire({ ...acquisition, withRow: false })
+              : store.acquire({ ...acquisition, withRow: false, first: undefined })
+        ),
       remove: (sworm, name) => afterRemoval(sworm, name, () => store.remove(sworm, name)),
       removeRow: (sworm, name, id) => afterRemoval(sworm, name, () => store.removeRow(sworm, name, id))
     }

@@ -56,6 +56,7 @@ export const withImportedNames = (
     return {
       ...store,
       lookUp: afterCopy(store.lookUp),
+      acquire: (acquisition) => afterCopy(() => store.acquire(acquisition))(acquisition.sworm),
       // The build of an index must find the rows that move with the names.
       range: (range) => range.sworm === ITEMS ? store.range(range) : afterCopy(() => store.range(range))(range.sworm),
       firstSworm: afterCopy(store.firstSworm),

@@ -261,7 +261,17 @@ export class DurableNames {
    */
   dropSenders(sworm: string, name: string): Effect.Effect<unknown, string> {
     this.#put(sworm, name, { dropsSenders: true })
-    return this.#awaitPendingWrites(sworm, name)
+    return this.awaitPendingWrites(sworm, name)
+  }
+
+  /** Queues the write that gives a name up. */
+  release(sworm: string, name: string): void {
+    this.#put(sworm, name, { releases: true })
+  }
+
+  /** Queues a write of the epoch of a start that has failed, which the next start of the name has to exceed. */
+  noteFailedStart(sworm: string, name: string, epoch: number): void {
+    this.#put(sworm, name, { deletedEpoch: epoch })
   }
 
   #put(sworm: string, name: string, change: Partial<Rules.NameWrite>): void {
@@ -274,7 +284,7 @@ export class DurableNames {
   /** Waits until all of this node's earlier writes of a name are durable. */
   settled(sworm: string, name: string, operation: string): Effect.Effect<Rules.WriteOutcome, Unavailable> {
     return Effect.mapErrorEager(
-      this.#awaitPendingWrites(sworm, name),
+      this.awaitPendingWrites(sworm, name),
       (detail) => new Unavailable({ operation, detail })
     )
   }
@@ -284,7 +294,8 @@ export class DurableNames {
     return (this.#writer?.size ?? 0) === 0
   }
 
-  #awaitPendingWrites(sworm: string, name: string): Effect.Effect<Rules.WriteOutcome, string> {
+  /** Works like `settled`, and fails with the reason. */
+  awaitPendingWrites(sworm: string, name: string): Effect.Effect<Rules.WriteOutcome, string> {
     const outcome = this.#writer?.settled(sworm, name)
     if (outcome === undefined) return Exit.succeed("written")
     const failAsLate = Effect.failSync(() => this.#access?.lastFailure ?? "the store has not responded yet")
@@ -308,7 +319,7 @@ export class DurableNames {
 
   /** Reads the record of a name, after this node's earlier writes of that name have been stored. */
   read(sworm: string, name: string): Effect.Effect<Rules.DurableName | undefined, string> {
-    const stored = Effect.flatMapEager(this.#awaitPendingWrites(sworm, name), () => this.#reader!.read(sworm, name))
+    const stored = Effect.flatMapEager(this.awaitPendingWrites(sworm, name), () => this.#reader!.read(sworm, name))
     return Effect.flatMap(stored, (found) => this.decode(found))
   }
 
@@ -317,7 +328,7 @@ export class DurableNames {
    * name.
    */
   readonly find: NameReader["find"] = (sworm, name, lookUp, withRow) =>
-    Effect.flatMapEager(this.#awaitPendingWrites(sworm, name), () => this.#reader!.find(sworm, name, lookUp, withRow))
+    Effect.flatMapEager(this.awaitPendingWrites(sworm, name), () => this.#reader!.find(sworm, name, lookUp, withRow))
 
   decode(stored: StoredName | undefined): Effect.Effect<Rules.DurableName | undefined, string> {
     return stored === undefined ? Exit.succeed(undefined) : this.access.decodeFound(stored)
@@ -325,27 +336,36 @@ export class DurableNames {
 
   /**
    * Returns the name's record for a transaction that registers or deletes a process. The first call may use a cached
-   * record. A call after a rejected transaction reads the record from the store.
+   * record, or the one that this node has `acquired`. A call after a rejected transaction reads the record from the store.
    */
   readonly draft = Effect.fnUntraced({ self: this }, function* (
     this: DurableNames,
     sworm: string,
-    name: string
+    name: string,
+    acquired?: StoredName
   ): Effect.fn.Return<RecordDraft, string> {
     const { node, wallMs } = this.#core.parts
-    yield* this.#awaitPendingWrites(sworm, name)
-    const { stored } = this.#recentRecords.take(sworm, name) ?? { stored: yield* this.#reader!.read(sworm, name) }
+    yield* this.awaitPendingWrites(sworm, name)
+    const stored = acquired ?? this.#recentRecords.take(sworm, name)?.stored ?? (yield* this.#reader!.read(sworm, name))
     // The reader has cached the record. It is removed again, so that a retry reads the store.
     this.#recentRecords.take(sworm, name)
     const known = yield* this.decode(stored)
     const after: RecordDraft["after"] = ({ claim, ended, deletedEpoch }) => {
       const storedClaim = claim && this.#writeOf(sworm, name, claim).claim
       const write = { ended, deletedEpoch, claim: storedClaim, holder: node.section, atMs: wallMs() }
-      if (known?.claim?.extras?.hasSends === true) this.#reportForcedDeletion(sworm, name, known.epoch)
-      return recordOf({ sworm, name, write }, Rules.applyWrite(known, write)[0], stored)
+      if (known?.claim?.extras?.hasSends === true && ended.length > 0) {
+        this.#reportForcedDeletion(sworm, name, known.epoch)
+      }
+      // A node that deletes a process owns the name until the instance has closed.
+      return recordOf({ sworm, name, write }, { ...Rules.applyWrite(known, write)[0], owner: node.section }, stored)
     }
     return { known, after }
   })
+
+  /** Remembers a record that this node has acquired, so that its next write needs no read. */
+  rememberAcquiredRecord(record: StoredName): void {
+    this.#recentRecords.note(record.sworm, record.name, record)
+  }
 
   /**
    * Remembers a name's record that a transaction has written, so that the matching claim needs no write, and the next

@@ -9,6 +9,7 @@ import { CronJobs } from "./cronJobs.ts"
 import { DueNames } from "./dueNames.ts"
 import type { DurableNames } from "./durableNames.ts"
 import { NameLister } from "./nameLister.ts"
+import { OrphanedNames } from "./orphanedNames.ts"
 import { auditSworm } from "./ownershipAudit.ts"
 import { StoreHosts } from "./storeHosts.ts"
 import { StoreProbes } from "./storeProbes.ts"
@@ -32,6 +33,7 @@ export class DurableSworms implements Registry.StoredNames {
   readonly #wakeLimiter: WakeLimiter
   readonly due: DueNames
   readonly #cronJobs: CronJobs
+  readonly #orphans: OrphanedNames
   readonly #probes: StoreProbes | undefined
   readonly listing: NameLister
   readonly storeHosts: StoreHosts
@@ -51,6 +53,7 @@ export class DurableSworms implements Registry.StoredNames {
     this.due = new DueNames(core, durable, waker, this.#wakeLimiter, rows)
     this.#probes = rows && new StoreProbes(core, rows, () => this.#compareStores())
     this.#cronJobs = new CronJobs(core, durable, this.#wakeLimiter)
+    this.#orphans = new OrphanedNames(core, durable, rows, waker, this.#wakeLimiter)
     this.storeHosts = new StoreHosts(core)
     this.listing = new NameLister(core, durable, waker, this.storeHosts)
   }
@@ -58,6 +61,8 @@ export class DurableSworms implements Registry.StoredNames {
   clusterChanged(): void {
     this.#compareStores()
     this.#cronJobs.clusterChanged()
+    const { authority, sections } = this.#core.parts
+    if (authority !== undefined && sections.synced) this.#orphans.clusterChanged(authority.term)
   }
 
   /**

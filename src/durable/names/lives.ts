@@ -5,26 +5,29 @@
  *
  * Failures:
  * - The response to a transaction is lost: the transaction is retried under the same id, which does no harm.
- * - The node is lost before it writes the claim: the next message wakes the process.
+ * - The node is lost before it writes the claim: the process sleeps, or fails over by its record (`orphanedNames.ts`).
  * - The node is lost before it writes the tombstone: the failover finds the deletion in the store.
  */
 import { Effect, Exit, Schedule } from "effect"
 import type { EndOfLife } from "../../kinds/kind.ts"
-import type { WrittenName } from "../../model/rows/nameRecords.ts"
+import type { StoredName, WrittenName } from "../../model/rows/nameRecords.ts"
 import type { RowBase } from "../../model/rows/rowCursor.ts"
+import type { FirstRecord } from "../../model/rows/transactions.ts"
 import type { Core } from "../../node/core.ts"
 import { bytesOf } from "../../process/image/packedState.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
-import { endedRegistrationsOfRecord, recordProvesDeleted } from "../../protocol/rules/durableNames.ts"
-import { haveRegistrationsEnded, isTransactional, withLife, withoutLives } from "../../protocol/rules/lives.ts"
-import { commitId, firstRow, type ProcessRow } from "../../protocol/rules/rows.ts"
+import { claimToStore, endedRegistrationsOfRecord, recordProvesDeleted } from "../../protocol/rules/durableNames.ts"
+import { haveRegistrationsEnded, isTransactional, overlap, withLife, withoutLives } from "../../protocol/rules/lives.ts"
+import { commitId, firstRow, NO_HEAD, type ProcessRow } from "../../protocol/rules/rows.ts"
+import { encodeRow } from "../../protocol/wire/rows.ts"
 import { indexEntriesOf } from "../store/indexEntries.ts"
 import { commitEmptyRow, erase, MAX_READS, writeDeletion } from "../store/rowDeletion.ts"
 import type { RowStore } from "../store/rowStore.ts"
 import type { NamedProcess } from "../store/storedResponses.ts"
 import type { StoreRequestFailure } from "../store/storeRequests.ts"
 import { type DurableNames, type RecordDraft, STORE_WAIT_MS } from "./durableNames.ts"
+import { recordOf } from "./nameWriter.ts"
 
 /**
  * The result of storing a new life: the process's first row, `"refused"` if the name's stored data has changed since it
@@ -36,6 +39,16 @@ export type Beginning = RowBase | "refused" | "over"
 export interface ReplacedRow {
   readonly base: RowBase
   readonly isContinued: boolean
+  /** The record that this node has acquired. */
+  readonly record: StoredName
+}
+
+/** A life that an acquisition stores before `init`, if the store has nothing for the name. */
+export interface EarlyLife {
+  readonly claim: Claim
+  readonly first: FirstRecord
+  readonly record: WrittenName
+  readonly row: ProcessRow
 }
 
 type DeletionCommit = Effect.Effect<RowBase | "outdated" | undefined, StoreRequestFailure>
@@ -52,19 +65,6 @@ export class Lives {
     this.#core = core
     this.#durable = durable
     this.#rows = rows
-  }
-
-  /**
-   * Whether this node is the home of a name on a strict backend, and would register a process of this type with a
-   * transaction in the store.
-   */
-  wouldCreateHere(sworm: string, name: string, type: string): boolean {
-    const { nodeSelector, parts: { authority, node, processes } } = this.#core
-    const hosted = processes.hosted(sworm)
-    // A sticky placement has no home, and may select another node each time.
-    if (authority === undefined || hosted === undefined || hosted.placement.isSticky === true) return false
-    return this.#durable.storesNamesOf(sworm) && hosted.types.has(type) &&
-      nodeSelector.target(hosted, name, type, node.id)?.id === node.id
   }
 
   /**
@@ -85,9 +85,22 @@ export class Lives {
 
   // ---- beginning
 
+  /** Returns the record and the empty row with which an acquisition begins the life of `claim`. */
+  early({ name, sworm }: NamedProcess, claim: Claim): EarlyLife {
+    const { node: { section: holder }, wallMs } = this.#core.parts
+    const atMs = wallMs()
+    const after = { epoch: claim.epoch, holder, owner: holder, claim: claimToStore(claim, atMs), ended: [] }
+    const record = recordOf({ sworm, name, write: { atMs } }, after, undefined)
+    const id = commitId(this.#rows!.newId(), 0)
+    const empty = firstRow(NO_HEAD, undefined, claim, { holder, id, wallMs: atMs })
+    const row = { ...empty, head: { ...empty.head, version: 1 } }
+    const first = { data: record.data, dueMs: record.dueMs, atMs, row: { id, data: encodeRow(row, row.head) } }
+    return { claim, first, record, row }
+  }
+
   /**
-   * Stores a new life with a transaction, provided that the name is free, and the stored row is still the one from
-   * which the process has started.
+   * Stores a life after its first `init`, provided that this node still owns the name, and the stored row is still the one
+   * from which the process has started. The record may have this life already, without what `init` has added.
    */
   readonly begin = Effect.fnUntraced({ self: this }, function* (
     this: Lives,
@@ -95,17 +108,22 @@ export class Lives {
     claim: Claim,
     stored: ReplacedRow
   ): Effect.fn.Return<Beginning, StoreRequestFailure> {
-    const [rows, { directory }] = [this.#rows!, this.#core.parts]
+    const [rows, { directory, node }] = [this.#rows!, this.#core.parts]
     const withRetries = this.#makeRetrier()
     const { isContinued } = stored
     for (let base = stored.base, reads = 0; reads < MAX_READS; reads++) {
-      const { after, known } = yield* withRetries(this.#readRecordDraft(process))
+      const { after, known } = yield* withRetries(
+        this.#readRecordDraft(process, reads === 0 ? stored.record : undefined)
+      )
       if (haveRegistrationsEnded(withoutLives(claim.registrations), endedRegistrationsOfRecord(known))) return "over"
       // The name also counts as free if the registry shows that the stored registration has been deleted. The
       // record learns only later of a deletion by a host that keeps the sworm in memory.
-      const ended = known?.claim?.registrations ?? []
+      const isStored = overlap(known?.claim?.registrations ?? [], claim.registrations) && known!.epoch === claim.epoch
+      const ended = isStored ? [] : known?.claim?.registrations ?? []
       const isNameFree = haveRegistrationsEnded(ended, directory.view(process.sworm, process.name).deletedIds)
-      if (!isNameFree || (known?.epoch ?? 0) >= claim.epoch) return "refused"
+      const isOutdated = known !== undefined &&
+        (known.owner !== node.section || (!isStored && known.epoch >= claim.epoch))
+      if (!isNameFree || isOutdated) return "refused"
       let row: ProcessRow | undefined
       if (reads > 0 || isContinued) {
         row = yield* withRetries(rows.read(process, base.over))
@@ -136,7 +154,11 @@ export class Lives {
   ): Effect.Effect<RowBase | undefined, StoreRequestFailure> {
     const [rows, { node, wallMs }] = [this.#rows!, this.#core.parts]
     const stamp = { holder: node.section, id: commitId(rows.newId(), 0), wallMs: wallMs() }
-    const row = firstRow(base.head, continued, claim, stamp)
+    // The row of another life lists that life as ended, but this life's own first row must not.
+    const before = overlap(base.head.registrations, claim.registrations)
+      ? { ...base.head, registrations: [] }
+      : base.head
+    const row = firstRow(before, continued, claim, stamp)
     if (continued === undefined) {
       return commitEmptyRow(rows, process, base, withFirstState(process, claim, row), { items: [], record })
     }
@@ -209,8 +231,11 @@ export class Lives {
     })
   }
 
-  #readRecordDraft({ name, sworm }: NamedProcess): Effect.Effect<RecordDraft, StoreRequestFailure> {
-    return Effect.mapError(Effect.suspend(() => this.#durable.draft(sworm, name)), (detail) => ({ detail }))
+  #readRecordDraft(
+    { name, sworm }: NamedProcess,
+    acquired?: StoredName
+  ): Effect.Effect<RecordDraft, StoreRequestFailure> {
+    return Effect.mapError(Effect.suspend(() => this.#durable.draft(sworm, name, acquired)), (detail) => ({ detail }))
   }
 }
 

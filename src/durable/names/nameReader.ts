@@ -35,20 +35,13 @@ export class NameReader {
     })
   }
 
-  /**
-   * Reads the record that has `name` as its name, and the record that has `name` as an alias. With `lookUp`, one
-   * request reads both, and also the process's row if `withRow` is set.
-   */
+  /** Reads with one request the records of a name, and also the process's row if `withRow` is set. */
   find(
     sworm: string,
     name: string,
-    lookUp: SnapshotStore["lookUp"] | undefined,
+    lookUp: SnapshotStore["lookUp"],
     withRow: boolean
   ): Effect.Effect<StoredParts, string> {
-    if (lookUp === undefined) {
-      const aliased = this.#access.use("read names", (store) => store.withAlias(sworm, name))
-      return Effect.all({ own: this.read(sworm, name), aliased }, { concurrency: 2 })
-    }
     const found = this.#access.use("read names", () => lookUp(sworm, name, withRow))
     return Fiberless.flatMap(found, (parts) => {
       this.#recentRecords.note(sworm, name, parts.own)

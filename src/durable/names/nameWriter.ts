@@ -266,7 +266,9 @@ export class NameWriter {
         }
         if (isForced && pending.isReported !== true) endedByForce?.(pending.sworm, pending.name, after.epoch)
         pending.isReported ||= isForced
-        const record = recordOf(pending, after, stored)
+        const record = stored !== undefined && Rules.isOnlyRelease(pending.write)
+          ? { ...stored, revision: stored.revision + 1, owner: after.owner, hasSameKeys: true }
+          : recordOf(pending, after, stored)
         const isChanged = stored === undefined || !isSameRecord(record, stored)
         // If the write would change nothing in a cached record, the record is read again. The cache may be stale, and
         // no conditional write would reveal that.
@@ -321,7 +323,9 @@ const NONE: ReadonlyArray<string> = []
 
 /** Builds the record to write to the store, with its indexed fields. */
 export const recordOf = (
-  { name, sworm, write: { atMs } }: Pick<UnwrittenName, "name" | "sworm" | "write">,
+  { name, sworm, write: { atMs } }: Pick<UnwrittenName, "name" | "sworm"> & {
+    readonly write: { readonly atMs: number }
+  },
   after: Rules.DurableName,
   before: StoredName | undefined
 ): WrittenName => {
@@ -336,10 +340,11 @@ export const recordOf = (
     groups,
     dueMs: after.claim && Rules.dueAt(after.claim, atMs),
     endedMs: after.claim === undefined ? atMs : undefined,
+    owner: after.owner,
     hasSameKeys: before !== undefined && areSameItems(aliases, before.aliases) && areSameItems(groups, before.groups)
   }
 }
 
 /** Whether a record would be replaced by an equal one. */
-const isSameRecord = ({ data, dueMs }: StoredName, before: StoredName): boolean =>
-  dueMs === before.dueMs && areSameItems(data, before.data)
+const isSameRecord = ({ data, dueMs, owner }: StoredName, before: StoredName): boolean =>
+  owner === before.owner && dueMs === before.dueMs && areSameItems(data, before.data)

@@ -6,7 +6,7 @@ import type { CountQuery, NameCount, NameRecords, StoredName } from "../../model
 import { AdaptiveTimeout } from "../../node/adaptiveTimeout.ts"
 import type { CoreParts } from "../../node/coreParts.ts"
 import type { EventReporter } from "../../node/eventReporter.ts"
-import { decodeDurableName, type DurableName } from "../../protocol/rules/durableNames.ts"
+import { decodeDurableName, type DurableName, withStoredFields } from "../../protocol/rules/durableNames.ts"
 import { textOf } from "../../protocol/wire/failureText.ts"
 import { describe } from "../../util/describe.ts"
 import * as Fiberless from "../../util/effect/fiberless.ts"
@@ -83,9 +83,10 @@ export class StoreAccess {
     return decoded === "undecodable" ? Exit.fail(UNREADABLE_RECORD) : Exit.succeed(decoded)
   }
 
-  decode({ data, dueMs, name, sworm }: StoredName): DurableName | "undecodable" {
+  decode(stored: StoredName): DurableName | "undecodable" {
+    const { data, name, sworm } = stored
     try {
-      return { ...decodeDurableName(data), dueMs }
+      return withStoredFields(decodeDurableName(data), stored)
     } catch (error) {
       const text = `"${name}" of "${sworm}" can't be woken or changed (${textOf(error)}): ${UNREADABLE_RECORD}`
       this.#reports.warnAbout({ sworm, name }, text, "record")

@@ -1,22 +1,19 @@
 /**
  * A wake: the start of a durable process that no node has in its registry, after a restart of the whole cluster or
- * because the process fell asleep. `WakeBackend` has what the kind of backend adds to the steps.
+ * because the process fell asleep.
  *
- * 1. Ask the waker (`wake`): one host of the sworm looks the name up on behalf of all nodes.
- * 2. Look up (`#wakeHere`): the waker reads the name's record (`nameLookups.ts`). Concurrent callers share that lookup.
- *    Without a record, the name is absent, and a call through `ensure` registers it (`registry/register.ts`). A strict
- *    backend reserves the name for such a call meanwhile, and its next sweep frees a reservation that nothing has used.
- * 3. Restore: the record's claim is published as released (`WakeBackend.wake`). The callers are told that the process is
- *    coming, and wait for its claim.
- * 4. Start: the process starts from its stored state, as in a failover (`supervisor/takeover.ts`).
+ * 1. Ask the waker (`wake`): one host of the sworm looks the name up on behalf of all nodes. Concurrent callers share that
+ *    lookup. With the default placement, the waker is the process's home.
+ * 2. Acquire: the node that is to run the process acquires the name, which also reads its state (`acquisitions.ts`). Without a
+ *    record, the name is absent, and a call through `ensure` registers it (`registry/register.ts`).
+ * 3. Start: the callers are told that the process is coming, and wait for its claim (`wakes.ts`).
  *
- * - The store is overloaded in step 2: a call that would time out is rejected before the lookup.
+ * - The store is overloaded in step 1: a call that would time out is rejected before the lookup.
  * - The waker or the store doesn't respond, or the record can't be decoded: nobody knows whether the name exists. Callers
  *   retry, and get the reason if they time out.
- * - The claim of a running process has not arrived here yet, or several nodes run step 3 concurrently: one process runs.
- *   On gossip, the last holder is asked first, and all wakers write the same claim. A strict backend lets one node acquire
- *   the name.
- * - `init` fails in step 4, or no node can host the process: the claim stays released, and failovers retry the start.
+ * - The claim of a running process has not arrived here yet, or several nodes run step 2 concurrently: the record has one
+ *   owner, and all others wait for its claim.
+ * - `init` fails in step 3, or no node can host the process: the claim stays released, and failovers retry the start.
  *   Callers get the reason if they time out.
  * - A caller gives up: the wake continues. If the waker shuts down, its callers retry with the next waker.
  */
@@ -26,23 +23,15 @@ import { Method } from "../../messaging/requests/table.ts"
 import type { Core } from "../../node/core.ts"
 import type { Host } from "../../node/placement/hosts.ts"
 import { QUICK_REQUEST_TIMEOUT_MS } from "../../node/retries.ts"
-import { deletionOf } from "../../protocol/rules/durableNames.ts"
 import { hash32, rendezvous } from "../../protocol/rules/hash.ts"
-import type { RowDeletion } from "../../protocol/rules/rows.ts"
+import type { SectionId } from "../../protocol/rules/ids.ts"
 import { keyOf } from "../../protocol/table/keyOf.ts"
 import { SharedResult } from "../../util/concurrency/sharedResult.ts"
-import { errorOf } from "../../util/effect/exits.ts"
+import type { Acquisitions } from "./acquisitions.ts"
 import type { DurableNames } from "./durableNames.ts"
-import type { LookUpResult, NameLookups } from "./nameLookups.ts"
+import type { NameLookups } from "./nameLookups.ts"
 import { UNREADABLE_RECORD } from "./storeAccess.ts"
-import {
-  absentResult,
-  comingResult,
-  failedResult,
-  restoreClaim,
-  shutdownResult,
-  type WakeBackend
-} from "./wakeBackend.ts"
+import { absentResult, comingResult, failedResult, type Wakes } from "./wakes.ts"
 import * as Fiberless from "../../util/effect/fiberless.ts"
 
 /**
@@ -53,13 +42,20 @@ const MAX_UNREADABLE_NAMES = 10_000
 
 const noHostReason = (sworm: string): string => `no node that hosts "${sworm}" is there`
 
-/** What the store had for a name: a process, which has now been woken, a deletion, or nothing. */
-type StoredOutcome = "woken" | RowDeletion | undefined
+const shutdownResult = failedResult("this node is shutting down")
+
+export interface WakerParts {
+  readonly acquisitions: Acquisitions
+  readonly durable: DurableNames
+  readonly nameLookups: NameLookups
+  readonly wakes: Wakes
+}
 
 /** Looks up unknown names in the store, and wakes the sleeping processes that it finds. */
 export class Waker implements SleepingNames {
   readonly #core: Core
-  readonly #backend: WakeBackend
+  readonly #acquisitions: Acquisitions
+  readonly #wakes: Wakes
   readonly #durable: DurableNames
   readonly #nameLookups: NameLookups
   readonly #runningLookUps = new Map<string, SharedResult<WakeResult>>()
@@ -70,30 +66,19 @@ export class Waker implements SleepingNames {
   /** The names whose last lookup found an unreadable record. */
   readonly #unreadableNames = new Set<string>()
 
-  constructor(core: Core, backend: WakeBackend, durable: DurableNames, nameLookups: NameLookups) {
+  constructor(core: Core, { acquisitions, durable, nameLookups, wakes }: WakerParts) {
     this.#core = core
-    this.#backend = backend
+    this.#acquisitions = acquisitions
     this.#durable = durable
     this.#nameLookups = nameLookups
-    const { directory, processes, requests } = core.parts
-    // A visitor can't register, so no name is reserved for it.
-    requests.answer(
-      Method.wake,
-      ({ ensures, name, sworm, timeoutMs }, { visitor }) =>
-        this.#wakeHere(sworm, name, timeoutMs, visitor === undefined ? ensures : undefined)
-    )
+    this.#wakes = wakes
+    const { requests } = core.parts
+    requests.answer(Method.wake, ({ name, sworm, timeoutMs }) => this.#wakeHere(sworm, name, timeoutMs))
     requests.answer(
       Method.wakeOwn,
-      ({ name, sworm }) =>
-        (durable.storesNamesOf(sworm) && backend.wakeOwn?.(sworm, name)) || this.#wakeHere(sworm, name)
+      ({ name, sworm }) => this.#failIfUnhosted(sworm) ?? wakes.wakeHere(sworm, name, true)
     )
-    // A process that is still starting counts as registered, because its registration reaches the store before it
-    // reaches the registry.
-    requests.answer(
-      Method.claimed,
-      ({ name, sworm }) =>
-        Exit.succeed(directory.isClaimed(sworm, name) || processes.get(sworm, name)?.status === "starting")
-    )
+    requests.answer(Method.reserveName, ({ name, owner, sworm }) => this.#reserveHere(sworm, name, owner))
     requests.answer(Method.clock, () => Exit.succeed(core.parts.wallMs()))
   }
 
@@ -133,29 +118,20 @@ export class Waker implements SleepingNames {
     return rendezvous(hash32(name), hosts.filter(({ id }) => !cutOffIds.includes(id))) ?? waker
   }
 
-  /** True if this node is reading the record of a name for a caller, or waking its process. */
-  isLookingUp(sworm: string, name: string): boolean {
-    return this.#runningLookUps.has(keyOf(sworm, name))
-  }
-
   /** Looks up a name that no node knows, and wakes its process if it exists. */
   wake(sworm: string, name: string): Effect.Effect<WakeResult> {
     return Effect.suspend(() => this.beginWake(sworm, name))
   }
 
-  /**
-   * Begins a `wake` immediately. `timeoutMs` is the timeout of a call that may be rejected under overload. `ensures` is
-   * the process type that the call registers if the name is absent.
-   */
-  beginWake(sworm: string, name: string, timeoutMs?: number, ensures?: string): Effect.Effect<WakeResult> {
+  beginWake(sworm: string, name: string, timeoutMs?: number, ensures?: boolean): Effect.Effect<WakeResult> {
     const { node, requests } = this.#core.parts
     const waker = this.wakingHostOfName(sworm, name)
     const woken = waker === undefined
       ? this.maySleep(sworm) ? this.#lookUpWithoutHost(sworm, name, ensures) : absentResult
       : waker.id === node.id
-      ? this.#wakeHere(sworm, name, timeoutMs, ensures)
+      ? this.#wakeHere(sworm, name, timeoutMs)
       : Effect.catch(
-        requests.ask(waker.id, Method.wake, { sworm, name, timeoutMs, ensures }, QUICK_REQUEST_TIMEOUT_MS),
+        requests.ask(waker.id, Method.wake, { sworm, name, timeoutMs }, QUICK_REQUEST_TIMEOUT_MS),
         // The caller retries later. By then, the host will respond, or will have been declared dead.
         ({ detail }) => failedResult(`"${waker.id}" does not answer: ${detail}`)
       )
@@ -169,9 +145,9 @@ export class Waker implements SleepingNames {
    * Without a host nothing can wake, but this node's own store still tells whether the name exists. A call through
    * `ensure` needs a host in either case.
    */
-  #lookUpWithoutHost(sworm: string, name: string, ensures: string | undefined): Effect.Effect<WakeResult> {
+  #lookUpWithoutHost(sworm: string, name: string, ensures = false): Effect.Effect<WakeResult> {
     const noHost = failedResult(noHostReason(sworm))
-    if (ensures !== undefined || !this.#durable.mayHaveNamesOf(sworm)) return noHost
+    if (ensures || !this.#durable.mayHaveNamesOf(sworm)) return noHost
     return Effect.matchEffect(this.#nameLookups.find(sworm, name), {
       onFailure: failedResult,
       onSuccess: (found) => found === undefined ? absentResult : noHost
@@ -206,86 +182,61 @@ export class Waker implements SleepingNames {
    * Looks a name up in this node's store, and wakes its process. Concurrent callers share one lookup. `hasWaited`
    * means that any running lookup has begun after this call, so that its result is fresh.
    */
-  #wakeHere(
-    sworm: string,
-    name: string,
-    timeoutMs?: number,
-    ensuredType?: string,
-    hasWaited = false
-  ): Effect.Effect<WakeResult> {
+  #wakeHere(sworm: string, name: string, timeoutMs?: number, hasWaited = false): Effect.Effect<WakeResult> {
     if (this.#core.parts.directory.isClaimed(sworm, name)) return comingResult
-    if (!this.#durable.storesNamesOf(sworm)) {
-      return failedResult(`"${this.#core.parts.node.id}" has stopped hosting "${sworm}"`)
-    }
+    const noHost = this.#failIfUnhosted(sworm)
+    if (noHost !== undefined) return noHost
     const key = keyOf(sworm, name)
     const runningLookUp = this.#runningLookUps.get(key)
     if (runningLookUp !== undefined) {
       // An "absent" result isn't reused, since the name may have been registered after that lookup read its record.
       const retryIfStale = (woken: WakeResult) =>
-        woken !== "absent" || hasWaited
-          ? Exit.succeed(woken)
-          : this.#wakeHere(sworm, name, undefined, ensuredType, true)
+        woken !== "absent" || hasWaited ? Exit.succeed(woken) : this.#wakeHere(sworm, name, undefined, true)
       return Effect.flatMap(runningLookUp.await(), retryIfStale)
     }
-    const { context, fork, nowMs, loadMonitor: { store } } = this.#core.parts
+    const { fork, nowMs, loadMonitor: { store } } = this.#core.parts
     const lookupError = timeoutMs && store.whyStartRejected(timeoutMs)
     if (lookupError) return Exit.succeed({ lookupError, isRefused: true })
     const result = new SharedResult<WakeResult>()
     this.#runningLookUps.set(key, result)
     store.startsInProgress++
     const startMs = nowMs()
-    const cancelReservation = ensuredType === undefined ? undefined : this.#backend.reserve?.(sworm, name, ensuredType)
     const finish = (exit: Exit.Exit<WakeResult>): void => {
       this.#runningLookUps.delete(key)
-      // If the name is absent, the registration that follows uses the reservation.
-      if (!Exit.isSuccess(exit) || exit.value !== "absent") cancelReservation?.()
       if (Exit.isSuccess(exit) && exit.value === "coming") store.recordWake(nowMs() - startMs)
       store.startsInProgress--
       result.complete(Exit.hasInterrupts(exit) ? shutdownResult : exit)
     }
-    const onLookUp = (exit: Exit.Exit<LookUpResult, string>): void => {
-      if (exit._tag === "Failure") {
-        const error = errorOf(exit)
-        return finish(typeof error === "string" ? failedResult(error) : exit as Exit.Exit<never>)
-      }
-      const { found } = exit.value
-      if (found === undefined) return finish(absentResult)
-      // The reservation is cancelled if the name is an alias, or its process has another type. The reservation would
-      // block that process from registering the alias, or from starting on its own home node.
-      if (found.name !== name || found.claim.spec?.type !== ensuredType) cancelReservation?.()
-      fork(
-        Effect.onExit(Effect.suspend(() => this.#backend.wake(sworm, found)), (woken) => Exit.succeed(finish(woken)))
-      )
-    }
-    Fiberless.start(context, this.#nameLookups.begin(sworm, name, false), undefined, onLookUp, undefined)
+    fork(Effect.onExit(this.#wakes.wake(sworm, name), (woken) => Exit.succeed(finish(woken))))
     return result.await()
   }
 
-  /**
-   * Checks the store before a registration starts a process. If a stored process has the name or alias, that
-   * process is woken. Otherwise, the result is the name's stored deletion, or `undefined` if the name was never
-   * registered. The store rejects the registration if the record has changed, so an earlier lookup is good enough.
-   */
-  beforeStart(sworm: string, name: string): Effect.Effect<StoredOutcome, string> {
-    const { directory } = this.#core.parts
-    if (directory.isClaimed(sworm, name)) return Exit.succeed(undefined)
-    const wakeIfFound = ({ found, record }: LookUpResult): Effect.Effect<StoredOutcome> => {
-      if (found !== undefined && found.name !== name) return Effect.as(this.#backend.wake(sworm, found), "woken")
-      if (directory.isClaimed(sworm, name)) return Exit.succeed(undefined)
-      if (found === undefined) return Exit.succeed(record && deletionOf(record))
-      restoreClaim(this.#core, sworm, found)
-      return Effect.as(this.#backend.awaitRestoredClaim(), "woken")
-    }
-    const readNow = (): Effect.Effect<StoredOutcome, string> => {
-      const lookUp = this.#nameLookups.begin(sworm, name, true)
-      // The lookup is for this start, so no later step may reuse it.
-      void this.#nameLookups.takeRecent(sworm, name)
-      return Effect.flatMap(lookUp, wakeIfFound)
-    }
-    const recent = this.#nameLookups.takeRecent(sworm, name)
-    return recent === undefined ? readNow() : Effect.matchEffect(recent, {
-      onFailure: readNow,
-      onSuccess: ({ found, record }) => found === undefined ? Exit.succeed(record && deletionOf(record)) : readNow()
+  #failIfUnhosted(sworm: string): Exit.Exit<WakeResult> | undefined {
+    return this.#durable.storesNamesOf(sworm)
+      ? undefined
+      : failedResult(`"${this.#core.parts.node.id}" has stopped hosting "${sworm}"`)
+  }
+
+  /** Takes a name from an owner that has ended, and leaves its process asleep. */
+  reclaim(sworm: string, name: string): Effect.Effect<void, string> {
+    return this.#wakes.reclaim(sworm, name)
+  }
+
+  reserve(sworm: string, name: string, aliasOf?: string): Effect.Effect<WakeResult> {
+    const { node: { section: owner }, requests } = this.#core.parts
+    // A host uses its own store, so that the reservation follows its earlier writes of the name.
+    if (this.#durable.storesNamesOf(sworm)) return this.#reserveHere(sworm, name, owner, aliasOf)
+    const waker = this.wakingHostOfName(sworm, name)
+    return waker === undefined ? absentResult : Effect.catch(
+      requests.ask(waker.id, Method.reserveName, { sworm, name, owner }, QUICK_REQUEST_TIMEOUT_MS),
+      ({ detail }) => failedResult(`"${waker.id}" does not answer: ${detail}`)
+    )
+  }
+
+  #reserveHere(sworm: string, name: string, owner: SectionId, aliasOf?: string): Effect.Effect<WakeResult> {
+    return this.#failIfUnhosted(sworm) ?? Effect.matchEffect(this.#acquisitions.reserve(sworm, name, owner, aliasOf), {
+      onFailure: failedResult,
+      onSuccess: (isReserved) => isReserved ? absentResult : comingResult
     })
   }
 }

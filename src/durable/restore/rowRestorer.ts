@@ -41,19 +41,21 @@ import { withMergedStates } from "../../protocol/rules/snapshots.ts"
 import { nameKey } from "../../protocol/wire/entries.ts"
 import { NO_GENERATIONS } from "../collections/rules.ts"
 import { withTimersOfRow } from "../commit/rowTimers.ts"
+import type { Acquisitions } from "../names/acquisitions.ts"
 import type { DurableNames } from "../names/durableNames.ts"
 import { replaceStale } from "../names/staleClaims.ts"
 import { backUpUndecodable } from "../store/backUpUndecodable.ts"
 import type { LoadedRow, RowStore } from "../store/rowStore.ts"
 import type { StoreRequestFailure } from "../store/storeRequests.ts"
+import type { AcquiredRows } from "../store/acquiredRows.ts"
 import { contestOver } from "./contestedRows.ts"
-import type { RowLoad, RowPrefetch } from "../names/rowPrefetch.ts"
 
 export interface RowRestorerParts {
   readonly core: Core
   readonly durable: DurableNames
   readonly rows: RowStore
-  readonly prefetch: RowPrefetch
+  readonly acquiredRows: AcquiredRows
+  readonly acquisitions: Acquisitions
   readonly pruner: DedupPruner
   readonly inMemory: Restorer
 }
@@ -89,8 +91,16 @@ export class RowRestorer implements Restorer {
     return isTransactional(claim)
   }
 
-  replaceStaleClaims(slot: NameSlot): Effect.Effect<boolean, string> {
-    return replaceStale(this.#parts.core, this.#parts.durable, slot)
+  acquire(slot: NameSlot): Effect.Effect<number | "replaced", string> {
+    const { acquiredRows, acquisitions, core, durable } = this.#parts
+    if (!durable.storesNamesOf(slot.sworm)) return Exit.succeed(0)
+    return Effect.flatMap(acquisitions.acquireForFailover(slot), ({ record, row }) => {
+      acquiredRows.lend(slot, row)
+      return Effect.mapEager(
+        replaceStale(core, slot, record),
+        (isReplaced) => isReplaced ? "replaced" : (record?.epoch ?? 0) + 1
+      )
+    })
   }
 
   find(request: RestoreRequest): Effect.Effect<Recovery> {
@@ -120,15 +130,9 @@ export class RowRestorer implements Restorer {
     )
   }
 
-  #load({ discards, slot }: RestoreRequest): RowLoad {
-    const { prefetch, rows } = this.#parts
-    const prefetched = prefetch.take(slot.sworm, slot.name)
-    if (discards !== undefined || prefetched === undefined) return rows.load(slot)
-    // A prefetched row without a state is read again. If that row were outdated, the process would expose its initial
-    // state without making a commit that the store could reject.
-    const hasState = (row: LoadedRow | undefined): boolean =>
-      row !== undefined && !isEmptyRow(row) && sharesRegistration(row, registrationsOf(slot.view.claims))
-    return Effect.flatMap(prefetched, (row) => hasState(row) ? Exit.succeed(row) : rows.load(slot))
+  #load({ slot }: RestoreRequest): Effect.Effect<LoadedRow | undefined, StoreRequestFailure> {
+    const { acquiredRows, rows } = this.#parts
+    return rows.load(slot, acquiredRows.take(slot))
   }
 
   #recover(request: RestoreRequest, read: ReadRow): Effect.Effect<Recovery, StoreRequestFailure> {

@@ -23,6 +23,7 @@ import { keyOf } from "../../protocol/table/keyOf.ts"
 import { decodeRow, encodeRow } from "../../protocol/wire/rows.ts"
 import type { SnapshotStore } from "../../SnapshotStore.ts"
 import { Signal } from "../../util/concurrency/signal.ts"
+import { isSuccessExit } from "../../util/effect/exits.ts"
 import { LateBound } from "../../util/lateBound.ts"
 import { PageCache } from "../collections/pageCache.ts"
 import { isOldRow, upgradeRow } from "../migrations/upgradeRow.ts"
@@ -362,6 +363,18 @@ export class RowStore {
     const guardedWrite = this.beforeCommit.connected?.(process.sworm, base.head)?.pipe(Effect.andThen(written)) ??
       written
     return Fiberless.andThen(this.requests.unlessLockedOut(guardedWrite), undefined, toCommitResult, write)
+  }
+
+  /** Runs a request that acquires a name, unless this node must not write now. `mayInsertRow` counts it as a commit. */
+  guardAcquisition<A>(
+    sworm: string,
+    mayInsertRow: boolean,
+    acquire: Effect.Effect<A, string>
+  ): Effect.Effect<A, string> {
+    const guard = this.requests.unlessLockedOut(
+      (mayInsertRow && this.beforeCommit.connected?.(sworm, NO_HEAD)) || Exit.void
+    )
+    return isSuccessExit(guard) ? acquire : Effect.andThen(Effect.mapError(guard, ({ detail }) => detail), acquire)
   }
 
   /** Returns an item that makes the projection with this prefix write the row of a name. */

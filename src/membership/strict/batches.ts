@@ -16,6 +16,7 @@ const MAX_EXTENDED_BYTES = 64 * 1024
 const STEPS_PER_REQUEST: Readonly<Record<NameRequest["_tag"], number>> = {
   Hold: 2,
   Pass: 1,
+  Announce: 1,
   Free: 4,
   Alias: 1,
   Unalias: 2

@@ -21,11 +21,17 @@ const shutdownFailure: Exit.Exit<never, StoreError> = Exit.fail({
 export class KeyLookups {
   readonly #store: SharedStore
   readonly #fork: (effect: Effect.Effect<unknown>) => void
+  readonly #onRevision: (revision: number) => void
   readonly #callersByKey = new Map<string, Set<Resume>>()
   #isReading = false
 
-  /** `fork` runs an effect for as long as the node runs. */
-  constructor(store: SharedStore, fork: (effect: Effect.Effect<unknown>) => void) {
+  /** `fork` runs an effect for as long as the node runs. `onRevision` gets the revision of each read before its callers do. */
+  constructor(
+    store: SharedStore,
+    fork: (effect: Effect.Effect<unknown>) => void,
+    onRevision: (revision: number) => void
+  ) {
+    this.#onRevision = onRevision
     this.#store = store
     this.#fork = fork
   }
@@ -59,7 +65,11 @@ export class KeyLookups {
     const batch = [...this.#callersByKey].slice(0, MAX_KEYS)
     for (const [key] of batch) this.#callersByKey.delete(key)
     const response = readKeys(this.#store, batch.map(([key]) => key))
-    const values = Effect.map(response, (results) => results.map(({ kvs }) => kvs[0]))
+    const values = Effect.map(response, (results) =>
+      results.map(({ kvs, revision }) => {
+        this.#onRevision(revision)
+        return kvs[0]
+      }))
     return Effect.onExit(values, (exit) =>
       Effect.sync(() => {
         const isShutdown = Exit.isFailure(exit) && Cause.hasInterruptsOnly(exit.cause)

@@ -6,6 +6,7 @@ import { type ProcessRef, Unavailable } from "../../SwormError.ts"
 import type { Holder } from "../backend.ts"
 import { decodeName, type KeyLayout, type NameRecord } from "./keyLayout.ts"
 import type { KeyLookups } from "./keyLookups.ts"
+import type { KeyValue } from "./sharedStore.ts"
 
 const LOOKUP_RETRY_MS = 50
 const LOOKUP_TIMEOUT_MS = 10_000
@@ -24,6 +25,10 @@ const withLookupTimeout = <A>(read: StoreLookup<A>, name: string, why: string): 
   const orElse = () => Effect.fail(unavailable(name, `${why} within ${LOOKUP_TIMEOUT_MS} ms`))
   return Effect.timeoutOrElse(read, { duration: LOOKUP_TIMEOUT_MS, orElse })
 }
+
+/** Reads a key of the store. `name` describes it in errors. */
+export const readKey = ({ lookups }: HolderSource, key: string, name: string): StoreLookup<KeyValue | undefined> =>
+  withLookupTimeout(Effect.mapError(lookups.read(key), (error) => unavailable(name, error.message)), name, "no answer")
 
 export const readHolder = ({ layout, lookups }: HolderSource, sworm: string, name: string): StoreLookup<Holder> => {
   const read = (nameOrAlias: string): StoreLookup<Holder> =>

@@ -25,6 +25,8 @@ type PassRequest = { readonly _tag: "Pass"; readonly to: SectionId; readonly epo
 export type NameRequest =
   | HoldRequest
   | PassRequest
+  /** The first claim of a durable name that this node owns by its record, which has also decided the epoch. */
+  | { readonly _tag: "Announce"; readonly holder: SectionId; readonly epoch: number }
   /** A request to delete the name. */
   | { readonly _tag: "Free" }
   | { readonly _tag: "Alias"; readonly of: string }
@@ -61,7 +63,7 @@ export interface StoreKnowledge {
  * A restarting process raises its epoch before the store is updated. A node that acquires the name of a dead owner
  * therefore skips this many epochs, to exceed any epoch that the owner may have used.
  */
-const UNSTORED_EPOCHS = 1024
+export const UNSTORED_EPOCHS = 1024
 
 /**
  * Returns a name's ownership record with its effective epoch. A new name's epoch starts at the revision that wrote the
@@ -81,6 +83,18 @@ export const planFor = (knowledge: StoreKnowledge, name: string, request: NameRe
       return planHold(knowledge, name, known, request)
     case "Pass":
       return planPass(knowledge, name, known, request)
+    case "Announce": {
+      const when = known === undefined
+        ? [requireAbsent(knowledge.layout.name(name))]
+        : conditionsToAcquire(knowledge, name, known)
+      if (when === undefined) return { _tag: "Refused", by: known!.record }
+      return planWrite(knowledge, name, when, {
+        _tag: "Held",
+        holder: request.holder,
+        epoch: request.epoch,
+        isNew: false
+      })
+    }
     case "Free":
       return planFree(knowledge, name, known)
     case "Alias":

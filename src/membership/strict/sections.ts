@@ -21,7 +21,7 @@ import type { Replica } from "../../protocol/rules/replica.ts"
 import { Unavailable } from "../../SwormError.ts"
 import type { Alarms } from "../../util/time/alarms.ts"
 import type { LastWritesStatus, Sections as Contract } from "../backend.ts"
-import type { Commits } from "./commits.ts"
+import type { Commits, StoreChange } from "./commits.ts"
 import { firstEpochOf } from "./epochs.ts"
 import { decodeEntry, encodeEntry, encodeVersion, type KeyLayout } from "./keyLayout.ts"
 import { deletingMoveState, type NameRequest } from "./nameRules.ts"
@@ -31,6 +31,8 @@ import type { StoreMirror } from "./storeMirror.ts"
 import { Waiters } from "./waiters.ts"
 
 const STORED_TIMEOUT_MS = 5000
+/** How long the first claim of a process that a call has started waits for others, so that they share a transaction. */
+export const ANNOUNCEMENT_DELAY_MS = 50
 
 export interface SectionsParts {
   /** The name of the store, for errors and logs. */
@@ -81,6 +83,12 @@ export class StoreSections implements Contract {
    * store accepts its next live claim, which deletes that state.
    */
   readonly #namesWithMoveState = new Set<string>()
+  /**
+   * The durable names that this node owns only by their records, until the store accepts their first claim. Each value says
+   * whether that claim may wait.
+   */
+  readonly #unannounced = new Map<string, boolean>()
+  #isFlushScheduled = false
   /** The versions of the most recent writes that the store has rejected. */
   readonly #rejectedVersions = new Set<number>()
   /**
@@ -123,14 +131,16 @@ export class StoreSections implements Contract {
       (this.#namesWithMoveState.has(key) ||
         (this.#acceptedEntries.get(key) as NameEntry | undefined)?.claim?.mode === "prepared")
     const moveStateDeletions = endsMove ? deletingMoveState(layout, key) : []
-    commits.add({
+    const isUnannounced = this.#unannounced.has(key)
+    const change: StoreChange = {
       requests: key.startsWith("n") ? this.#requestsOf(key, value as NameEntry | undefined) : [],
       writes: [entry, ...moveStateDeletions, { put: layout.version(own), value: encodeVersion(version) }],
       isWanted: () => this.#isLatest(key, version),
       onDone: (_, deleted) => {
         const isFirst = mode === "live" && !this.#hasUnreleasedClaim(key)
         if (key.startsWith("n")) {
-          if (this.#isLateTombstone(key, value as NameEntry | undefined, deleted)) {
+          if (isUnannounced && this.#isLatest(key, version)) this.#unannounced.delete(key)
+          if (!isUnannounced && this.#isLateTombstone(key, value as NameEntry | undefined, deleted)) {
             rememberVersion(this.#lateTombstoneVersions, version)
           }
           if (value === undefined) this.#acceptedEntries.delete(key)
@@ -144,8 +154,38 @@ export class StoreSections implements Contract {
         this.#markWritesDecided(key, version)
       },
       onRefused: (name) => this.#revertRejected(key, version, name === key)
-    })
+    }
+    if (isUnannounced) this.#announce(key, (value as NameEntry | undefined)?.claim, change)
+    else commits.add(change)
     return this.replica.write(key, value)
+  }
+
+  /** Notes that this node has acquired a durable name in its record, so that the name's next claim only announces it. */
+  expectAnnouncement(key: string, mayWait: boolean): void {
+    this.#unannounced.set(key, mayWait)
+  }
+
+  cancelAnnouncement(key: string): void {
+    this.#unannounced.delete(key)
+  }
+
+  isUnannounced(key: string): boolean {
+    return this.#unannounced.has(key)
+  }
+
+  #announce(key: string, claim: Claim | undefined, change: StoreChange): void {
+    const { commits, deadlines } = this.#parts
+    const staysHere = claim !== undefined && (claim.mode !== "released" || claim.successor === this.replica.own)
+    if (!staysHere) this.#unannounced.delete(key)
+    // A process with aliases serves only after its claim is accepted.
+    if (this.#unannounced.get(key) !== true || extrasOf(claim!).aliases.length > 0) return commits.add(change)
+    commits.addWithoutFlush(change)
+    if (this.#isFlushScheduled) return
+    this.#isFlushScheduled = true
+    deadlines.in(ANNOUNCEMENT_DELAY_MS, () => {
+      this.#isFlushScheduled = false
+      commits.flush()
+    })
   }
 
   /** Whether the store has accepted a claim of this node for a name, in any mode. */
@@ -194,13 +234,18 @@ export class StoreSections implements Contract {
     const claim = entry?.claim
     const acceptedEntry = this.#acceptedEntries.get(key) as NameEntry | undefined
     if (claim?.mode === "prepared") return []
+    const isUnannounced = this.#unannounced.has(key)
     if (claim?.mode === "released") {
-      return [[key, { _tag: "Pass", to: claim.successor ?? "", epoch: claim.epoch }]]
+      const { epoch, successor: to = "" } = claim
+      if (!isUnannounced) return [[key, { _tag: "Pass", to, epoch }]]
+      return [[key, { _tag: "Announce", holder: to, epoch: to === "" ? epoch : epoch + 1 }]]
     }
     const unaliasRequests = (remaining: ReadonlyArray<string>) =>
       this.#parts.commits.possibleAliases(key).filter((name) => !remaining.includes(name))
         .map((name) => [name, { _tag: "Unalias", of: key }] as const)
     if (claim === undefined) {
+      // The announcement may be on its way.
+      if (isUnannounced) return [[key, { _tag: "Free" }], ...unaliasRequests([])]
       const tombstone = entry?.tombstone === acceptedEntry?.tombstone ? undefined : entry?.tombstone
       // If this write erases an entry that released the name, this write passes the name on, since the erased entry may
       // never have been sent. If this write has a tombstone, the name is deleted instead.
@@ -214,9 +259,13 @@ export class StoreSections implements Contract {
       if (tombstone !== undefined && this.#isRegisteredAtHigherEpoch(key, tombstone)) return []
       return [[key, { _tag: "Free" }], ...unaliasRequests([])]
     }
+    const { epoch } = claim
     const aliases = extrasOf(claim).aliases.map((name) => keyInSameSworm(key, name))
     return [
-      [key, { _tag: "Hold", epoch: claim.epoch, isNew: false }],
+      [
+        key,
+        isUnannounced ? { _tag: "Announce", holder: this.replica.own, epoch } : { _tag: "Hold", epoch, isNew: false }
+      ],
       ...aliases.map((name) => [name, { _tag: "Alias", of: key }] as const),
       ...unaliasRequests(aliases)
     ]
@@ -274,6 +323,7 @@ export class StoreSections implements Contract {
     const isLatest = this.#isLatest(key, version)
     this.#markWritesDecided(key, version)
     if (!isLatest) return
+    this.#unannounced.delete(key)
     const before = this.#acceptedEntries.get(key) as NameEntry | undefined
     if (!isNameRejected && !key.startsWith("n")) return void this.write(key, before)
     const { extras, mode } = (this.replica.get(this.replica.own, key) as NameEntry | undefined)?.claim ?? {}
@@ -304,17 +354,24 @@ export class StoreSections implements Contract {
       this.#lapsedRanges.some(({ from, to }) => version >= from && version <= to)
   }
 
-  flush(): void {}
+  flush(): void {
+    this.#parts.commits.flush()
+  }
+
+  /** Waits until the store has accepted or rejected all writes of a key. */
+  decided(key: string, operation: string): Effect.Effect<void, Unavailable> {
+    const isDecided = (): boolean => !this.#pendingByKey.has(key)
+    return isDecided() ? Effect.void : this.#awaitWrites(operation, isDecided)
+  }
+
+  #awaitWrites(operation: string, isDecided: () => boolean): Effect.Effect<void, Unavailable> {
+    const { commits, store } = this.#parts
+    commits.flush()
+    return this.#awaitCondition(operation, isDecided, `${store} has not stored the change`, () => commits.responseCount)
+  }
 
   stored(version: number, operation: string): Effect.Effect<void, Unavailable> {
-    const { commits, store } = this.#parts
-    const isSettled = (): boolean => this.#areWritesDecided(version)
-    const settled = this.#awaitCondition(
-      operation,
-      isSettled,
-      `${store} has not stored the change`,
-      () => commits.responseCount
-    )
+    const settled = this.#awaitWrites(operation, () => this.#areWritesDecided(version))
     const detail = "another node has the name, or this node has lost its lease"
     return Effect.flatMap(
       settled,
@@ -377,6 +434,7 @@ export class StoreSections implements Contract {
         ? [...this.#lapsedRanges.slice(0, -1), { from: last.from, to }]
         : [...this.#lapsedRanges, { from: first, to }].slice(-MAX_LAPSED_RANGES)
     }
+    this.#unannounced.clear()
     this.#pendingByKey.clear()
     this.#pendingVersions.clear()
     this.wake()

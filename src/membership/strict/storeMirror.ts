@@ -19,7 +19,6 @@ import {
 import type { KeyValue, RangeResult, WatchBatch } from "./sharedStore.ts"
 import type { KnownName } from "./nameRules.ts"
 import { Waiters } from "./waiters.ts"
-import { hash32 } from "../../protocol/rules/hash.ts"
 
 export interface MirrorHooks {
   /** Called when a member has joined, changed or left. */
@@ -52,9 +51,6 @@ interface SectionChanges {
   readonly erased: Array<string>
 }
 
-/** The number of hash buckets in which the deletions of names are tracked. */
-const DELETION_BUCKET_COUNT = 1024
-
 /** This node's local copy of the store, which a watch keeps up to date. */
 export class StoreMirror {
   readonly #layout: KeyLayout
@@ -76,11 +72,6 @@ export class StoreMirror {
   /** The last revision that a listing or the watch has delivered. The watch continues after it. */
   deliveredRevision = 0
   #writtenRevision = 0
-  /**
-   * For each hash bucket of names, the last revision at which a name of that bucket may have been deleted from the
-   * store.
-   */
-  readonly #freedRevisions = new Float64Array(DELETION_BUCKET_COUNT)
   readonly #waiters = new Waiters()
 
   constructor(layout: KeyLayout, replica: Replica, hooks: MirrorHooks) {
@@ -134,14 +125,6 @@ export class StoreMirror {
   }
 
   // ---- names
-
-  /**
-   * Whether the name may have been deleted from the store after `revision`, according to the changes that this node has
-   * applied.
-   */
-  mayBeFreedAfter(name: string, revision: number): boolean {
-    return this.#freedRevisions[hash32(name) % DELETION_BUCKET_COUNT]! > revision
-  }
 
   /**
    * Records the owner of a name. `revision` is the revision that wrote the record. If the record comes from a read,
@@ -236,7 +219,6 @@ export class StoreMirror {
         return this.#hooks.onPresence?.(parsedKey.section, removed)
       }
       case "Name":
-        this.#freedRevisions[hash32(parsedKey.name) % DELETION_BUCKET_COUNT] = revision
         return this.updateName(parsedKey.name, undefined, revision)
       case "Entry":
         return void changesOf(changes, parsedKey.section).erased.push(parsedKey.key)
@@ -279,7 +261,6 @@ export class StoreMirror {
     const changes = new Map<SectionId, SectionChanges>()
     this.presences.clear()
     this.versionRevisions.clear()
-    this.#freedRevisions.fill(revision)
     const unlistedNames = new Set(this.names.keys())
     const unlistedMembers = new Set(this.members.keys())
     const unlistedSections = new Set(this.#replica.sections())

@@ -6,7 +6,6 @@ import { Effect, Fiber } from "effect"
 import { isTraced } from "../../process/load/tracing.ts"
 import { checkName } from "../../model/hosted/nameLimit.ts"
 import { notRun } from "../../process/messages/notRunErrors.ts"
-import { onExitOfBegun } from "../../util/effect/effectInternals.ts"
 import type { CallEffect, OutgoingCall } from "./localCall.ts"
 import type { Located } from "./locator.ts"
 import type { RoutingParts } from "./routingParts.ts"
@@ -33,9 +32,10 @@ export class FirstCalls {
 
   /** Begins with the registration if that can replace the lookup, and otherwise with the lookup. */
   begin(call: OutgoingCall, encoded: unknown): CallEffect {
-    const { name, register, sworm, timeoutMs } = call
+    const { message, name, register, sworm, timeoutMs } = call
     // A trace would show an early registration as a failed one whenever the name has to be looked up after all.
-    const isEarly = !isTraced(Fiber.getCurrent()) && this.#parts.directory.mayRegisterEarly?.(sworm, name) === true
+    const isEarly = !isTraced(Fiber.getCurrent()) &&
+      this.#parts.directory.mayRegisterEarly?.(sworm, name, message.type, timeoutMs) === true
     if (!isEarly) return this.#lookUp(call, encoded, timeoutMs)
     return Effect.flatMap(
       register!(timeoutMs),
@@ -60,48 +60,12 @@ export class FirstCalls {
 
   /** Handles a name that is not registered. A call through `ensure` registers the name, and any other call fails. */
   onAbsentName(call: OutgoingCall, timeoutMs: number): CallEffect {
-    const { message, name, register, sworm } = call
-    if (register === undefined) return this.#callIfRegistered(call, timeoutMs, false)
-    // A stream is opened only after the registration has finished, since nobody would close the stream if its caller
-    // left during the registration. Other calls begin during the registration if the process starts on this node.
-    return message.isStream || this.#parts.directory.wouldCreateHere?.(sworm, name, message.type) !== true
-      ? Effect.flatMap(register(), (outcome) => this.#callIfRegistered(call, timeoutMs, outcome === true))
-      : this.#callDuringRegistration(call, timeoutMs)
+    if (call.register === undefined) return this.#callIfRegistered(call, timeoutMs, false)
+    return Effect.flatMap(call.register(), (outcome) => this.#callIfRegistered(call, timeoutMs, outcome === true))
   }
 
   #callIfRegistered(call: OutgoingCall, timeoutMs: number, isRegistered: boolean): CallEffect {
     if (isRegistered) return this.#calls.begin(call, timeoutMs)
     return Effect.fail(notRun(call.name, "NotRegistered", checkName("name", call.name)?.message ?? ""))
-  }
-
-  /**
-   * Begins the first call to a new process as soon as the process serves, so that the call's turn and the process's
-   * claim are stored concurrently. The response waits for both, so that all nodes can find the process afterwards.
-   *
-   * Once the call has begun, its outcome counts even if the registration fails. By then the store has the durable name,
-   * and may have the turn, whereas a registration error would tell the caller that no handler has run.
-   */
-  #callDuringRegistration(call: OutgoingCall, timeoutMs: number): CallEffect {
-    const { name, register, sworm } = call
-    const { directory, processes } = this.#parts
-    let hasBegun = false
-    // The fiber yields once before it looks at the process, because the registry reports the change in the middle of
-    // the process's start, which has to finish its current step first.
-    const earlyCall = Effect.flatMap(Effect.andThen(directory.changed(sworm, name), Effect.yieldNow), () => {
-      const process = processes.getProcessOrAdopted(sworm, name)
-      hasBegun = process?.isServing === true && process.isDurable
-      return hasBegun ? this.#calls.begin(call, timeoutMs) : Effect.never
-    })
-    return Effect.withFiber(({ context }) => {
-      const fiber = Effect.runForkWith(context)(earlyCall)
-      const response = Effect.flatMap(register!(), (isRegistered) => {
-        if (hasBegun) return Fiber.join(fiber)
-        fiber.interruptUnsafe()
-        return this.#callIfRegistered(call, timeoutMs, isRegistered === true)
-      })
-      // The fiber of the early call is interrupted explicitly. As a child fiber, it would be interrupted only after the
-      // caller's own finalizers, which may wait for the same process.
-      return onExitOfBegun(response, () => fiber.interruptUnsafe())
-    })
   }
 }

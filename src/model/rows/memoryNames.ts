@@ -1,9 +1,18 @@
 /** Implements the records of names in memory. */
 import { Effect } from "effect"
 import { compareUtf8 } from "../../util/compareUtf8.ts"
-import type { DueQuery, NameQuery, NameRecords, StoredName, WrittenName } from "./nameRecords.ts"
+import type {
+  DueQuery,
+  NameQuery,
+  NameRecords,
+  NameWithOwner,
+  OwnedQuery,
+  StoredName,
+  WrittenName
+} from "./nameRecords.ts"
 import { SortedKeys } from "./sortedKeys.ts"
 import { storageKey } from "./storageKey.ts"
+import { acquiredRecord, type Acquisition } from "./transactions.ts"
 
 /** Returns the key of the sorted list that holds the names of a group, or of a whole sworm if `group` is `undefined`. */
 const sortedListKey = (sworm: string, group: string | undefined): string => JSON.stringify([sworm, group])
@@ -43,6 +52,7 @@ export class MemoryNames {
           return { count: names.length, last: names.length < query.limit ? undefined : names.at(-1) }
         }),
       due: (sworm, query) => Effect.sync(() => this.#due(sworm, query)),
+      owned: (sworm, query) => Effect.sync(() => this.#owned(sworm, query)),
       forget: (beforeMs) =>
         Effect.sync(() => {
           for (const [key, { endedMs = Infinity }] of this.#records) if (endedMs < beforeMs) this.#records.delete(key)
@@ -90,8 +100,26 @@ export class MemoryNames {
       this.#sortedLists.getOrInsertComputed(key, () => new SortedKeys()).add(name)
     }
     for (const key of aliasKeysOf(record)) this.#namesByAlias.getOrInsertComputed(key, () => new Set()).add(name)
-    this.#records.set(storageKey(sworm, name), { ...record, data: record.data.slice() })
+    const replaced = before?.replacedEpoch === undefined ? undefined : { replacedEpoch: before.replacedEpoch }
+    this.#records.set(storageKey(sworm, name), { ...record, ...replaced, data: record.data.slice() })
     return true
+  }
+
+  /** Applies an acquisition to a record that exists, and returns whether it is granted. */
+  acquire(stored: StoredName, acquisition: Acquisition): boolean {
+    const { first, owner, replaces, takesRegistered } = acquisition
+    const isWanted = stored.endedMs === undefined ? takesRegistered : first !== undefined
+    if (!isWanted || ((stored.owner ?? owner) !== owner && stored.revision !== replaces?.revision)) return false
+    this.#records.set(storageKey(stored.sworm, stored.name), acquiredRecord(stored, acquisition, stored.revision + 1))
+    return true
+  }
+
+  #owned(sworm: string, { after, limit }: OwnedQuery): ReadonlyArray<NameWithOwner> {
+    const compare = (a: NameWithOwner, b: OwnedQuery["after"]): number =>
+      compareUtf8(a.owner, b.owner) || (b.name === undefined ? -1 : compareUtf8(a.name, b.name))
+    return this.#liveRecords()
+      .flatMap(({ name, owner, sworm: of }) => of === sworm && owner !== undefined ? { owner, name } : [])
+      .filter((owned) => compare(owned, after) > 0).sort(compare).slice(0, limit)
   }
 
   #liveRecords(): Array<StoredName> {

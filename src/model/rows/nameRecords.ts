@@ -17,6 +17,10 @@ export interface StoredName {
   readonly dueMs: number | undefined
   /** When the process was deleted, in ms since 1970. Only `read` returns the records of deleted processes. */
   readonly endedMs: number | undefined
+  /** The section id of the node that has acquired the name, until that node releases it. */
+  readonly owner?: string | undefined
+  /** The highest epoch that a replaced owner may have used. Only an acquisition writes it. */
+  readonly replacedEpoch?: number | undefined
 }
 
 /** A record that is to be written. */
@@ -64,6 +68,18 @@ export interface NameCount {
   readonly last: string | undefined
 }
 
+/** A registered name and its owner. */
+export interface NameWithOwner {
+  readonly owner: string
+  readonly name: string
+}
+
+/** Selects owned names, ordered by owner and then by name. Without a name, `after` skips all names of its owner. */
+export interface OwnedQuery {
+  readonly after: { readonly owner: string; readonly name?: string | undefined }
+  readonly limit: number
+}
+
 /** The part of a store that keeps one record for each name, which writers replace by compare-and-swap. */
 export interface NameRecords<E = SnapshotStoreError> {
   /** A random id, which is written once when the store is created. */
@@ -85,6 +101,8 @@ export interface NameRecords<E = SnapshotStoreError> {
   readonly countPage: (sworm: string, query: CountQuery) => Effect.Effect<NameCount, E>
   /** Finds names by the time when they are due, earliest first. */
   readonly due: (sworm: string, query: DueQuery) => Effect.Effect<ReadonlyArray<StoredName>, E>
+  /** Finds the registered names that have an owner. */
+  readonly owned: (sworm: string, query: OwnedQuery) => Effect.Effect<ReadonlyArray<NameWithOwner>, E>
   /** Removes the records of processes that were deleted before this time, in ms since 1970. */
   readonly forget: (beforeMs: number) => Effect.Effect<void, E>
 }

@@ -19,6 +19,10 @@ export const needsDurableHost = (directory: StoreIds, sworm: string, name: strin
   return top === undefined || isTransactional(top.claim) || isDurable(top.section) || isDurable(top.claim.successor)
 }
 
+/** Whether the store decides who owns the names of a sworm, since no host keeps the sworm in memory. */
+export const areAllHostsDurable = (hosts: Hosts, directory: StoreIds, sworm: string): boolean =>
+  directory.isStored(sworm) && hosts.of(sworm).every(({ section }) => directory.storeOf(sworm, section) !== undefined)
+
 /** Returns the reason if a host of the sworm can't take a process, because it isn't durable. */
 export const whyHostIsNotDurable = (
   directory: StoreIds & Pick<Directory, "offer">,

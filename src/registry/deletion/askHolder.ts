@@ -234,9 +234,10 @@ export class UnregisterClient {
     if (tombstonePosition !== undefined && !isTransactional(pending)) return tombstonePosition
     const initialLocation = directory.find(sworm, name) ?? (yield* lookups.locate(sworm, name))
     // For an alias, this call waits until the process has woken, since only the process's node can remove an alias. A
-    // process itself can be deleted before it has started.
-    const isWakingAlias = initialLocation === "moving" && directory.bestWithAlias(sworm, name) !== undefined
-    const location = isWakingAlias ? yield* lookups.holderOf(sworm, name) : initialLocation
+    // process itself can be deleted before its start, but not during it.
+    const mustWake = initialLocation === "moving" &&
+      (directory.bestWithAlias(sworm, name) !== undefined || this.#core.nameLocks.isLocked(sworm, name))
+    const location = mustWake ? yield* lookups.holderOf(sworm, name) : initialLocation
     // A tombstone counts as success only if the name is free. The process may have been deleted long before this call,
     // and the name registered again behind a network partition.
     if (tombstonePosition !== undefined) {

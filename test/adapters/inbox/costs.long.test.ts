@@ -7,7 +7,7 @@ import { TIMEOUT_MS } from "../../engine/support.ts"
 import { allHandled, good, idsUpTo, inboxNames, openCluster, reschedule, send, stateOf } from "./cluster.ts"
 
 /** An inbox and its first message cost at most this many writes, if the receiver exists. */
-const LONE_WRITES = 17
+const LONE_WRITES = 20
 
 type Cluster = Awaited<ReturnType<typeof openCluster>>
 
@@ -48,7 +48,7 @@ const costOf = async (count: number, { areReceiversNew = false, delayMs = () => 
 }
 
 describe.each([3, 30])("each of %i messages for different receivers", { timeout: TIMEOUT_MS }, (count) => {
-  it.each([[LONE_WRITES, false], [16, true]])(
+  it.each([[LONE_WRITES, false], [18, true]])(
     "costs up to %i writes (new receivers: %s)",
     async (most, areReceiversNew) => {
       const { items, writes } = await costOf(count, { receiverOf: (id) => id, areReceiversNew })
@@ -59,12 +59,12 @@ describe.each([3, 30])("each of %i messages for different receivers", { timeout:
     }
   )
 
-  it.each(["strict", "gossip"] as const)("is handled by a new receiver after five writes, on %s", async (backend) => {
+  it.each(["strict", "gossip"] as const)("is handled by a new receiver after four writes, on %s", async (backend) => {
     const cluster = await openCluster(good, { backend })
     const [cost, ids] = [countWrites(cluster), idsUpTo(count)]
     await cluster.get(Effect.forEach(ids, (id) => send(id, id), { concurrency: "unbounded" }))
     await cluster.until(allHandled, ids.toSorted(), 1000)
-    assert.strictEqual(cost.writes, 5 * count)
+    assert.strictEqual(cost.writes, 4 * count)
   })
 
   it("costs two writes until it is due, one for `reschedule`, and none for `status`", async () => {

@@ -2,6 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Latch } from "effect"
 import type { ConditionName } from "../../../adapters/observe/conditions.ts"
+import type { StoredParts } from "../../../src/model/rows/transactions.ts"
 import { TIMEOUT_MS } from "../../engine/support.ts"
 import { add, Cart, cart, Carts, WatchedCluster } from "./watchedCluster.ts"
 
@@ -40,10 +41,15 @@ describe("a condition is caused by", { timeout: TIMEOUT_MS }, () => {
   it("a process with a due timer and a damaged record", async () => {
     let damage = {}
     const cluster = await withSleeper(({ snapshots }) => {
-      const { lookUp } = snapshots
-      const damaged: typeof lookUp = (...asked) =>
-        Effect.map(lookUp(...asked), (found) => ({ ...found, own: found.own && { ...found.own, ...damage } }))
-      Object.assign(snapshots, { lookUp: damaged })
+      const { acquire, lookUp } = snapshots
+      const damaged = <Found extends StoredParts>(found: Found): Found => ({
+        ...found,
+        own: found.own && { ...found.own, ...damage }
+      })
+      Object.assign(snapshots, {
+        lookUp: (...asked: Parameters<typeof lookUp>) => Effect.map(lookUp(...asked), damaged),
+        acquire: (...asked: Parameters<typeof acquire>) => Effect.map(acquire(...asked), damaged)
+      })
     })
     damage = { data: Uint8Array.of(255, 1) }
     await comesAndGoes(

@@ -10,6 +10,7 @@ import { rightsOfBackend } from "../../../adapters/postgres/tables.ts"
 import { fromClient } from "../../../adapters/sql/client.ts"
 import { isTimedOut } from "../../../adapters/sql/errors.ts"
 import { needing } from "../../support/needs.ts"
+import { startOf } from "../sql/acquisitions.ts"
 import { nameOf } from "../sql/suite.ts"
 import { bytesOf, commitOf } from "../sql/transactions.ts"
 import { administrator, logging, onOneServer, ownClient, PATIENT, storesOn } from "./databases.ts"
@@ -24,6 +25,10 @@ const open = Effect.fnUntraced(function* (url: string) {
   const [database, connections] = [yield* fromClient(client), yield* connectionsOf(client)]
   const { store } = yield* openPassiveStore(Effect.succeed(connections), PATIENT, rightsOfBackend)
   yield* store.prepared
+  const own = Effect.fnUntraced(function* (name: string) {
+    for (const wanted of [name, `new ${name}`]) yield* snapshots.acquire(startOf("1/x", { name: wanted }))
+    yield* names.owned("S", { after: { owner: "" }, limit: 10 })
+  })
   /** Runs each frequent statement once. */
   const live = Effect.fnUntraced(function* (name: string) {
     yield* lookUp!("S", name, true)
@@ -32,6 +37,7 @@ const open = Effect.fnUntraced(function* (url: string) {
     assert.isTrue(yield* commit(commitOf(2, { name })))
     assert.isTrue(yield* commit(commitOf(3, { name, items: [[name, bytesOf("")]] })))
     yield* names.write([{ ...nameOf(name, 2), hasSameKeys: true }])
+    yield* own(name)
     yield* Effect.all([names.read("S", [name]), snapshots.get("S", name)])
     yield* store.txn({ then: [{ range: { key: name } }, { deleteRange: { key: name } }] })
   })
@@ -40,7 +46,7 @@ const open = Effect.fnUntraced(function* (url: string) {
       database.read({ sql, params }),
       connections.changes.run({ operation: "", sql, params, limitMs: 60_000 })
     ])
-  return { database, inBothSessions, live }
+  return { database, inBothSessions, live, own }
 })
 
 needing(withPostgres).describe("the query plans of Sworm's own sessions", () => {
@@ -57,14 +63,16 @@ needing(withPostgres).describe("the query plans of Sworm's own sessions", () => 
       assert.deepStrictEqual(few.map(({ sum }) => sum), [0, 0])
     }))
 
-  for (const rows of [0, 20]) {
-    logging(`that were made for ${rows} analyzed rows are replaced at 30,000 rows`, () =>
+  for (const [rows, isExpired] of [[0, true], [20, true], [0, false]] as const) {
+    const outcome = isExpired ? "are replaced" : "find owners by an index"
+    logging(`that were made for ${rows} analyzed rows ${outcome} at 30,000 rows`, () =>
       Effect.gen(function* () {
         const { administer, url } = yield* aDatabase()
-        const { inBothSessions, live } = yield* open(url)
+        const { inBothSessions, live, own } = yield* open(url)
+        const use = isExpired ? live : own
         const fill = (from: number, to: number) =>
           Effect.forEach([
-            "sworm_names select 'S', name, 1, '', null, null, null, 0",
+            "sworm_names select 'S', name, 1, '', null, null, null, 0, '1/y'",
             "sworm_keys select 'S', 'a' || name, name",
             "sworm_snapshots select 'S', name, '', 1, 'first'",
             "sworm_entries select name, '', 1, 1"
@@ -78,11 +86,11 @@ needing(withPostgres).describe("the query plans of Sworm's own sessions", () => 
           return Number((yield* administer(sum))[0]!["sum"])
         })
         yield* Effect.andThen(fill(1, rows), administer("analyze"))
-        yield* Effect.forEach(["a", "b"], live)
+        yield* Effect.forEach(["a", "b"], use)
         yield* fill(rows + 1, 30_000)
-        yield* inBothSessions("select 1 from pg_sleep($1::text::float)", String(PLAN_RUN_MS_MAX / 1000))
+        if (isExpired) yield* inBothSessions("select 1 from pg_sleep($1::text::float)", String(PLAN_RUN_MS_MAX / 1000))
         const before = yield* visited
-        yield* Effect.forEach(["c", "d"], live)
+        yield* Effect.forEach(["c", "d", ...isExpired ? [] : ["20000"]], use)
         assert.isBelow((yield* visited) - before, 1000)
       }))
   }

@@ -13,6 +13,7 @@ import { needing } from "../../support/needs.ts"
 import { clientAt, logging, onOneServer, storesOn } from "../postgres/databases.ts"
 import { withPostgres } from "../postgres/servers.ts"
 import { wireTo } from "../postgres/wire.ts"
+import { acquisitionSuite } from "./acquisitions.ts"
 import { nameOf } from "./suite.ts"
 import { bytesOf, commitOf, transactionSuite } from "./transactions.ts"
 
@@ -23,6 +24,7 @@ needing(withPostgres).describe("commits in PostgreSQL", () => {
   const aDatabase = onOneServer()
 
   transactionSuite("of two programs", Effect.map(aDatabase(), ({ url }) => storesOn(clientAt(url))))
+  acquisitionSuite("of two programs", Effect.map(aDatabase(), ({ url }) => storesOn(clientAt(url))))
 
   logging("take one round trip: alone, many concurrently, and with items and a record", () =>
     Effect.gen(function* () {

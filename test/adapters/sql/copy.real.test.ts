@@ -16,6 +16,8 @@ import { sworm } from "../observe/command.ts"
 import { type Server, startServer, withPostgres } from "../postgres/servers.ts"
 import { depositWith, startWith } from "../setup/nodes.ts"
 import { newFile } from "../setup/support.ts"
+import { wakeOf } from "./acquisitions.ts"
+import { TO_VERSION_2 } from "./oldTables.ts"
 import { commitOf } from "./transactions.ts"
 import * as Sql from "@sworm/sworm/sql"
 
@@ -175,6 +177,32 @@ tests.describe("a copy from SQLite to PostgreSQL", () => {
       yield* copy(file, url)
       assert.deepStrictEqual(yield* contentOf(onServer(url)), yield* contentOf(inFile(file)))
     }), TIMEOUT_MS)
+
+  for (const old of ["no", "the source's", "the target's"]) {
+    tests.live(
+      `has no owners, but keeps the epochs of replaced ones, if ${old} tables are of version 2`,
+      () =>
+        Effect.gen(function* () {
+          const { file, url } = yield* makeBoth()
+          const replacing = wakeOf("1/x", { sworm: "Rooms", name: nameAt(3), replaces: { revision: 1, epoch: 50 } })
+          yield* using(inFile(file), (_, { acquire }) => acquire(replacing))
+          if (old === "the source's") yield* Effect.forEach(TO_VERSION_2, (sql) => inSqlite(file, sql))
+          if (old === "the target's") {
+            yield* using(onServer(url), () => Effect.void)
+            yield* Effect.forEach(TO_VERSION_2, (sql) => inPostgres(url, sql))
+          }
+          yield* copy(file, url)
+          assert.deepStrictEqual(yield* using(onServer(url), (store) => store.read("Rooms", [nameAt(3)])), [
+            { ...recordAt(3), revision: 2, ...old !== "the source's" && { replacedEpoch: 50 } }
+          ])
+          if (old !== "the source's") return
+          // An earlier release has made the same copy.
+          yield* Effect.forEach(TO_VERSION_2, (sql) => inPostgres(url, sql))
+          assert.isTrue((yield* copy(file, url)).wasComplete)
+        }),
+      TIMEOUT_MS
+    )
+  }
 
   tests.live("can't be used by nodes after an interruption, and can be resumed", () =>
     Effect.gen(function* () {

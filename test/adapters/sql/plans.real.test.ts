@@ -9,6 +9,7 @@ import { makeNames } from "../../../adapters/sql/nameStore.ts"
 import { makeSnapshots } from "../../../adapters/sql/snapshotStore.ts"
 import { prepareTables, tablesOf } from "../../../adapters/sql/tables.ts"
 import { ITEMS } from "../../../src/model/rows/transactions.ts"
+import { startOf } from "./acquisitions.ts"
 import { nameOf } from "./suite.ts"
 
 it.live("all statements of a store in SQLite search by an index, whatever their batch size", () =>
@@ -62,6 +63,9 @@ it.live("all statements of a store in SQLite search by an index, whatever their 
       }
     }
     yield* names.due("S", { after: { dueMs: 0, name: "" }, untilMs: 10, limit: 10 })
+    yield* snapshots.acquire(startOf("1/x"))
+    yield* each((name) => snapshots.acquire(startOf("1/x", { name })))
+    yield* names.owned("S", { after: { owner: "" }, limit: 10 })
     yield* names.forget(10)
     yield* each((name) => snapshots.put("S", name, new Uint8Array(1)))
     yield* each((name) => snapshots.get("S", name))

@@ -17,6 +17,7 @@ import { ITEMS, type ItemWrite } from "../../../src/model/rows/transactions.ts"
 import { needing } from "../../support/needs.ts"
 import { ALL, logging, onOneServer, PATIENT, storesOn, type TestDatabase } from "../postgres/databases.ts"
 import { withPostgres } from "../postgres/servers.ts"
+import { startOf } from "./acquisitions.ts"
 import { nameOf } from "./suite.ts"
 
 const ONE = Uint8Array.of(1)
@@ -36,7 +37,7 @@ const open = Effect.fnUntraced(function* ({ administer, url }: TestDatabase) {
   /** Adds living names with their rows and keys, and as many items and ended names. */
   const fill = (from: number, to: number, sworm = "S") =>
     Effect.forEach([
-      `sworm_names select '${sworm}', name, 1, data, null, n, null, 0`,
+      `sworm_names select '${sworm}', name, 1, data, null, n, null, 0, ('1/' || n % 3)::bytea`,
       `sworm_names select '${sworm}', 'x' || name, 1, data, null, null, 100 + n, 0`,
       `sworm_keys select '${sworm}', unnest(array['a' || name, 'gall']), name`,
       `sworm_snapshots select '${sworm}', name, data, 1, 'first'`,
@@ -51,7 +52,7 @@ type Store = Effect.Success<ReturnType<typeof open>>
 
 /** Measures each kind of request, for `count` names. */
 const costsIn = Effect.fnUntraced(function* (store: Store, first: number, count: number) {
-  const { commit, items, names, pagesOf, range, removeRange, removeRow, snapshots, sql } = store
+  const { acquire, commit, items, names, pagesOf, range, removeRange, removeRow, snapshots, sql } = store
   const some = Array.makeBy(count, (at) => String(first + at).padStart(6, "0"))
   const each = <A, E>(run: (name: string) => Effect.Effect<A, E>) =>
     Effect.forEach(some, run, { concurrency: "unbounded" })
@@ -78,10 +79,17 @@ const costsIn = Effect.fnUntraced(function* (store: Store, first: number, count:
     emptyGroup: names.list("S", { group: "none", limit: 50 }),
     due: names.due("S", { after: { dueMs: 0, name: "" }, untilMs: 1e9, limit: 50 }),
     copy: Effect.forEach(layouts, (layout) => new StoreTable(database, tablesOf("sworm_"), layout).batch(["", "", ""])),
-    write: names.write(some.map((name) => record(name, 2))),
+    acquireNew: each((name) => acquire(startOf("1/x", { name: `acquired${name}` }))),
+    acquireOwned: each((name) => acquire(startOf("1/x", { name }))),
+    acquireDeleted: each((name) => acquire(startOf("1/x", { name: `x${name}` }))),
+    replaceOwner: each((name) => acquire(startOf("1/x", { name, replaces: { revision: 1, epoch: 1 } }))),
+    owned: names.owned("S", { after: { owner: "" }, limit: 50 }),
+    ownedAfterName: names.owned("S", { after: { owner: "1/1", name: "001000" }, limit: 50 }),
+    ownedAfterOwner: names.owned("S", { after: { owner: "1/1" }, limit: 50 }),
+    write: names.write(some.map((name) => record(name, 3))),
     commit: each((name) => commit(change(name, 2, "first"))),
     commitAll: each((name) =>
-      commit({ ...change(name, 3, "2", [[name, undefined], [`new${name}`, ONE]]), record: record(name, 3) })
+      commit({ ...change(name, 3, "2", [[name, undefined], [`new${name}`, ONE]]), record: record(name, 4) })
     ),
     commitFirst: each((name) => commit({ ...change(`new${name}`, 1), record: record(`new${name}`, 1) })),
     removeRange: removeRange({ ...page, sworm: ITEMS }),

@@ -12,6 +12,7 @@ import type { RowCommit } from "../../../src/model/rows/transactions.ts"
 import { needing } from "../../support/needs.ts"
 import { logging, onOneServer, ownClient, storesOn } from "../postgres/databases.ts"
 import { withPostgres } from "../postgres/servers.ts"
+import { acquisitionSuite } from "./acquisitions.ts"
 import { nameOf } from "./suite.ts"
 import { bytesOf, commitOf, transactionSuite } from "./transactions.ts"
 
@@ -51,6 +52,7 @@ needing(withPostgres).describe("single statements in PostgreSQL", () => {
   const aDatabase = onOneServer()
 
   transactionSuite("that are prepared", Effect.map(aDatabase(), ({ url }) => storesOn(ownClient({ url }))))
+  acquisitionSuite("that are prepared", Effect.map(aDatabase(), ({ url }) => storesOn(ownClient({ url }))))
 
   logging("accept and reject the same random commits and records as transactions do", () =>
     Effect.gen(function* () {

@@ -41,7 +41,7 @@ describe("a store in a SQLite file", () => {
   given("rejects a file that a later release has changed, and says so", (file) =>
     Effect.gen(function* () {
       yield* Effect.scoped(inFile(file))
-      const sql = "UPDATE sworm_about SET value = '3' WHERE key = 'neededVersion'"
+      const sql = "UPDATE sworm_about SET value = '1000' WHERE key = 'neededVersion'"
       yield* Effect.scoped(Effect.flatMap(openSqlite(file), (database) => database.write([{ sql, params: [] }])))
       assert.include((yield* Effect.flip(inFile(file))).message, "Update Sworm")
     }))

@@ -95,14 +95,14 @@ describe.for([1, 32])("%i concurrent callers", (callers) => {
   const each = <A, E>(call: (name: string) => Effect.Effect<A, E>) =>
     Effect.forEach(names, (name) => call(name), { concurrency: "unbounded" })
 
-  it.effect("of new names share one read and two transactions", () =>
+  it.effect("of new names share two transactions", () =>
     Effect.gen(function* () {
       const { add, countsOf } = yield* start(["first"])
-      // record, alias and row; then row and record, as the life begins and with its first call
-      assert.deepStrictEqual(yield* countsOf(each(add)), { reads: 1, transactions: 2, statements: 4 })
+      // Three statements acquire the names, and two write the rows and the records with the first turns.
+      assert.deepStrictEqual(yield* countsOf(each(add)), { reads: 0, transactions: 2, statements: 5 })
     }))
 
-  it.effect("of sleeping processes share one read and two statements, whatever their groups", () =>
+  it.effect("of sleeping processes share their transactions, whatever their groups", () =>
     Effect.gen(function* () {
       const sqlite = new DatabaseSync(":memory:")
       yield* Effect.scoped(Effect.flatMap(
@@ -110,8 +110,7 @@ describe.for([1, 32])("%i concurrent callers", (callers) => {
         ({ counters }) => each((name) => counters.join("all", name))
       ))
       const { add, countsOf } = yield* start(["first"], sqlite)
-      // record, alias and row; then record and row
-      assert.deepInclude(yield* countsOf(each(add)), { reads: 1, statements: 2 })
+      assert.deepInclude(yield* countsOf(each(add)), { reads: 0, transactions: 2 })
       assert.deepStrictEqual(yield* each((name) => add(name, 0)), names.map(() => 2))
     }))
 })

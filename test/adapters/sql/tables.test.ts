@@ -4,7 +4,7 @@ import { Effect } from "effect"
 import { CopyTarget } from "../../../adapters/sql/copy/target.ts"
 import type { Database, SqlRows, Statement } from "../../../adapters/sql/database.ts"
 import { storeError } from "../../../adapters/sql/errors.ts"
-import { INCOMPLETE, MustExist, prepareTables, tablesOf } from "../../../adapters/sql/tables.ts"
+import { INCOMPLETE, MustExist, prepareTables, tablesOf, VERSION } from "../../../adapters/sql/tables.ts"
 
 /** Rows, or the SQLSTATE of an error. */
 type Response = SqlRows | string
@@ -12,7 +12,7 @@ type Response = SqlRows | string
 const tables = tablesOf("sworm_")
 const [MISSING, DENIED, DOWN] = ["42P01", "42501", "08006"]
 const about = (values: object = {}): SqlRows =>
-  Object.entries({ id: "store", version: 2, neededVersion: 2, ...values }).map(([key, value]) => ({
+  Object.entries({ id: "store", version: VERSION, neededVersion: VERSION, ...values }).map(([key, value]) => ({
     key,
     value: `${value}`
   }))
@@ -42,13 +42,18 @@ const outcomeOf = (effect: Effect.Effect<unknown, { readonly detail: string }>):
 const READ = "SELECT key, value"
 
 it.each<[string, Record<string, Array<Response>>, RegExp, boolean]>([
-  ["a later release has only added to them", { [READ]: [about({ version: 3 })] }, /^store$/, false],
-  ["they need a later release", { [READ]: [about({ neededVersion: 3 })] }, /Update Sworm/, false],
+  ["a later release has only added to them", { [READ]: [about({ version: VERSION + 1 })] }, /^store$/, false],
+  ["they need a later release", { [READ]: [about({ neededVersion: VERSION + 1 })] }, /Update Sworm/, false],
   ["a copy is filling them", { [READ]: [about({ neededVersion: INCOMPLETE + 1 })] }, /not complete/, false],
   ["their rows are hidden", { [READ]: [[]], pg_policy: [[{ policy: "CREATE POLICY" }]] }, /run: CREATE POLICY/, false],
   ["their schema is closed", { [READ]: [DENIED] }, /needs USAGE/, false],
   ["another node creates them first", { [READ]: [MISSING, about()], CREATE: ["42P07"] }, /^store$/, true],
-  ["a later release creates them first", { [READ]: [MISSING, about({ neededVersion: 3 })] }, /Update Sworm/, true],
+  [
+    "a later release creates them first",
+    { [READ]: [MISSING, about({ neededVersion: VERSION + 1 })] },
+    /Update Sworm/,
+    true
+  ],
   ["they can't be created", { [READ]: [MISSING, MISSING], CREATE: [DENIED] }, /needs CREATE/, true],
   ["the server is down", { [READ]: [DOWN, DOWN], CREATE: [DENIED] }, /no connection/, true]
 ])("A node gets the id of its tables or the reason why not, if %s", (_, script, outcome, writes) => {
@@ -92,24 +97,27 @@ describe("a copy", () => {
   })
 
   it("rejects a file of a later release", () => {
-    expect(outcomeOf(open({ id: "other" }, {}, sourceOf({ neededVersion: 3 })).opened)).toMatch(/a later release/)
+    expect(outcomeOf(open({ id: "other" }, {}, sourceOf({ neededVersion: VERSION + 1 })).opened)).toMatch(
+      /a later release/
+    )
   })
 
-  it("locks nodes out until it finishes, and stops when another copy takes over", () => {
+  it("locks nodes out from its migration until it finishes, and stops when another copy takes over", () => {
     const interrupted = { copy: "earlier", neededVersion: INCOMPLETE + 1 }
     const { opened, written } = open(interrupted, { "WITH own": [[{ own: "1" }], [{ own: "0" }]] })
     const target = Effect.runSync(opened)
     expect(outcomeOf(Effect.andThen(target.begin(sourceOf()), target.finish))).toMatch(/another copy has begun/)
-    const [begin, finish] = written.map(({ params: [, guard, rows] }): Record<string, unknown> => ({
+    expect(written.at(-3)!.sql).toContain(`'${INCOMPLETE + VERSION}' WHERE key = 'neededVersion'`)
+    const [begin, finish] = written.slice(-2).map(({ params: [, guard, rows] }): Record<string, unknown> => ({
       guard,
       ...Object.fromEntries(JSON.parse(`${rows}`))
     }))
     expect(begin).toEqual({
       guard: "earlier",
       id: "store",
-      neededVersion: `${INCOMPLETE + 2}`,
+      neededVersion: `${INCOMPLETE + VERSION}`,
       copy: expect.any(String)
     })
-    expect(finish).toEqual({ guard: begin!["copy"], neededVersion: "2", copy: "complete" })
+    expect(finish).toEqual({ guard: begin!["copy"], neededVersion: `${VERSION}`, copy: "complete" })
   })
 })

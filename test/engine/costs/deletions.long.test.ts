@@ -23,12 +23,12 @@ describe.each(backends)("on the %s backend", (backend) => {
   }
 
   it.each([false, true])(
-    "deleting a process takes one store request, and doesn't reread a cached name record (with a dead node: %s)",
+    "deleting a process takes one store request, and the names are given up in batches (with a dead node: %s)",
     async (hasDeadNode) => {
       const [few, many] = [await costOfEach(100, hasDeadNode), await costOfEach(1000, hasDeadNode)]
       for (const { records, requests } of [few, many]) {
         assert.closeTo(requests, 1, 0.2)
-        assert.strictEqual(records, 0)
+        assert.strictEqual(records, 1)
       }
       assert.isAtMost(many.bytes, 1.1 * few.bytes)
     }

@@ -27,7 +27,7 @@ export const Sleeper = Process.make("Sleeper", {
 export const namesOf = (prefix: string, length: number): Array<string> =>
   Array.from({ length }, (_, n) => `${prefix}-${n}`)
 
-export const isWrite = (method: string): boolean => /commit|put|fence|write|remove|txn/.test(method)
+export const isWrite = (method: string): boolean => /acquire|commit|put|fence|write|remove|txn/.test(method)
 
 const add = (_: unknown, { state }: { readonly state: Ref.Ref<number> }) => Ref.updateAndGet(state, (n) => n + 1)
 

@@ -21,10 +21,12 @@ const COSTS = {
   "calls to five names, begun during each other's writes": { gossip: [1, 5], strict: [1, 5] },
   "a call that sets a timer": { gossip: [1, 1], strict: [1, 1] },
   "a call that postpones it": { gossip: [1, 1], strict: [1, 1] },
-  "a new name and its first call": { gossip: [3, 2], strict: [4, 4] },
-  "a call that wakes a name": { gossip: [3, 2], strict: [5, 3] },
+  "a new name and its first call": { gossip: [2, 2], strict: [2, 3] },
+  "the same on another node": { gossip: [3, 3], strict: [5, 4] },
+  "a call that wakes a name": { gossip: [2, 2], strict: [2, 3] },
+  "a call that wakes a name on another node": { gossip: [3, 4], strict: [4, 5] },
   "a send after a pause": { gossip: [2, 2], strict: [4, 6] },
-  "a workflow of three steps": { gossip: [8, 7], strict: [9, 10] }
+  "a workflow of three steps": { gossip: [9, 9], strict: [9, 11] }
 } satisfies Record<string, Record<typeof backends[number], Cost>>
 
 const Order = Workflow.make("Order", { payload: { id: Schema.Int }, idempotencyKey: ({ id }) => `${id}` })
@@ -46,8 +48,10 @@ describe.each(backends)("on the %s backend", (backend) => {
       // waits until the receiver has stored it
       yield* meter(`to-${n}`).Get()
     })
+    const nameAt = (id: string, what: string, n: number): string => cluster.nameAt(id, (at) => `${what}-${n}-${at}`)
     for (let n = 0; n < SAMPLES; n++) {
-      await run(Effect.all([meter(`own-${n}`).Add(), sworm.ensure(Sleeper, `sleeper-${n}`, {}).Add(), send(n)]))
+      for (const id of "ab") await run(sworm.ensure(Sleeper, nameAt(id, "sleeper", n), {}).Add())
+      await run(Effect.all([meter(`own-${n}`).Add(), send(n)]))
     }
     const operations: Record<keyof typeof COSTS, (n: number) => Effect.Effect<unknown, unknown>> = {
       "a read": (n) => meter(`own-${n}`).Read(),
@@ -57,8 +61,10 @@ describe.each(backends)("on the %s backend", (backend) => {
         Effect.forEach(namesOf("own", 5), (name, at) => Effect.delay(meter(name).Add(), at), { concurrency: 5 }),
       "a call that sets a timer": (n) => meter(`own-${n}`).Remind(),
       "a call that postpones it": (n) => meter(`own-${n}`).Remind(),
-      "a new name and its first call": (n) => meter(`new-${n}`).Add(),
-      "a call that wakes a name": (n) => sworm.client(Sleeper, `sleeper-${n}`).Add(),
+      "a new name and its first call": (n) => meter(nameAt("a", "new", n)).Add(),
+      "the same on another node": (n) => meter(nameAt("b", "new", n)).Add(),
+      "a call that wakes a name": (n) => sworm.client(Sleeper, nameAt("a", "sleeper", n)).Add(),
+      "a call that wakes a name on another node": (n) => sworm.client(Sleeper, nameAt("b", "sleeper", n)).Add(),
       "a send after a pause": send,
       "a workflow of three steps": (id) => Order.execute({ id }) as Effect.Effect<void>
     }

@@ -16,6 +16,7 @@ const start = async (ids: string, count: number, thenMs: number) => {
   const rows = { reads: 0, writes: 0 }
   plant.world.stores.observe(({ args, method }) => {
     if ((method === "get" || (method === "lookUp" && args[2] === true)) && args[0] === "Durables") rows.reads++
+    if (method === "acquire" && (args[0] as { sworm: string }).sworm === "Durables") rows.reads++
     if (method === "commit") rows.writes++
   })
   return { names, plant, rows }

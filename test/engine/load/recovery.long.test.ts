@@ -43,7 +43,7 @@ describe.each(noises)("after the store has been slow for a while (%j)", (noise) 
       const { plant, [kind]: nextName } = await open(kind === "running" ? 200 : 1)
       const rejections = async (seconds: number) =>
         (await offerBursts(plant, nextName, size, everyMs, seconds)).filter((error) => error.includes("overloaded"))
-      plant.world.stores.change({ ...noise, capacity: { requests: 12 } }, { store: "snapshots" })
+      plant.world.stores.change({ ...noise, capacity: { requests: kind === "fresh" ? 8 : 12 } }, { store: "snapshots" })
       expect(await rejections(15)).not.toEqual([])
       plant.world.stores.change(noise, { store: "snapshots" })
       await rejections(RECOVERY_SECONDS)

@@ -83,7 +83,7 @@ describe.each(["strict", "gossip"] as const)(
         Effect.forEach(PAIR, (name) => sworm.register(name, Diary, {}), { concurrency: 2 })
       )
       const notRegistered = expect.stringContaining("is not registered")
-      expect(outcomes).toEqual(backend === "gossip" ? [CYCLE, "changed"] : [notRegistered, notRegistered])
+      expect(outcomes).toEqual(backend === "gossip" ? [CYCLE, "changed"] : [notRegistered, "changed"])
       expect(cluster.nowMs - sinceMs).toBeLessThan(1000)
     })
   }

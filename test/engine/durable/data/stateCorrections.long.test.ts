@@ -127,6 +127,8 @@ describe("an operator's correction of a state", () => {
   for (const options of [{}, GROUPED]) {
     it(`loses no call that races with it${options === GROUPED ? ", with groupCommit" : ""}`, async () => {
       const { count, depot, get } = await open(options)
+      // A correction reads the revision first, and a call may commit before it is written.
+      depot.world.stores.change({ delay: { minMs: 1, maxMs: 5 } })
       const calls = Effect.forEach(upTo(60), (n) => Effect.delay(count(n), n * 37 % 150), { concurrency: 2 })
       const raise = Effect.isSuccess(
         Effect.flatMap(shown, ({ revision, state }) => correct(revision, Number(state) + 1000))

@@ -4,12 +4,14 @@ import { Effect, Tracer } from "effect"
 import { backends, NAME, openCarts } from "./carts.ts"
 
 describe.each(backends)("a call through `ensure` to a new name, on the %s backend,", (backend) => {
-  it("is sent once, and reads the store once", async () => {
+  it("is sent once, also if a trace makes it look the name up first", async () => {
     const { Cart, on, stores } = await openCarts({ backend, ids: ["a"] })
     const spans: Array<Tracer.NativeSpan> = []
     const tracer = Tracer.make({ span: (options) => spans[spans.push(new Tracer.NativeSpan(options)) - 1]! })
     const requests: Array<string> = []
-    stores.observe(({ args, method }) => void (args.flat().includes(NAME) && requests.push(method)))
+    stores.observe(({ args, method }) =>
+      void (JSON.stringify(args[0]).includes(NAME) && method !== "txn" && requests.push(method))
+    )
     const answer = await on(
       "a",
       (all) =>
@@ -18,7 +20,7 @@ describe.each(backends)("a call through `ensure` to a new name, on the %s backen
     assert.strictEqual(answer, "ok")
     const calls = spans.filter(({ kind, name }) => kind === "client" && name.includes("Mark"))
     assert.deepStrictEqual(calls.map(({ attributes }) => attributes.get("sworm.outcome")), [undefined])
-    assert.deepStrictEqual(requests, ["lookUp"])
+    assert.deepStrictEqual(requests, ["acquire", "acquire", "commit", "commit"])
   })
 
   it("fails with the registration's error if the process can't be registered", async () => {

@@ -71,7 +71,8 @@ describe.each(variants(backends))("on the %s backend", (backend) => {
     const carts = await openCarts({ backend, options: { restart: "temporary" } })
     await carts.register("a", "first", LEASE_MS)
     await carts.add("a", 1)
-    assert.deepStrictEqual(await writesOf(carts, () => end(carts)), ["both"])
+    // The second write releases the name.
+    assert.deepStrictEqual(await writesOf(carts, () => end(carts)), ["both", "record"])
     assert.deepStrictEqual(await livesOf(carts), [0, 0])
     assert.strictEqual(await carts.call("c", "Show"), "NotRegistered")
   })
@@ -129,7 +130,7 @@ describe.each(variants(backends))("on the %s backend", (backend) => {
     assert.strictEqual(row, record)
     await carts.restart()
     assert.strictEqual(await carts.add("a", 2), "first! [1,2]")
-    assert.deepStrictEqual(await writesOf(carts, () => carts.unregister("b")), ["both"])
+    assert.deepStrictEqual(await writesOf(carts, () => carts.unregister("b")), ["both", "record"])
   })
 })
 
@@ -204,7 +205,7 @@ it("a call to a new process doesn't reuse a running look-up that read the store 
   await carts.cluster.part(["a"], ["b"])
   carts.stores.change({ delay: { minMs: 500, maxMs: 500 } }, { node: "a" })
   carts.cluster.begin("a", (all) => all.client(carts.Cart, NAME).Show())
-  await carts.arrival(({ method, node }) => node === "a" && method === "lookUp")
+  await carts.arrival(({ method, node }) => node === "a" && method === "acquire")
   assert.strictEqual(await carts.register("b", "first"), "ok")
   assert.notStrictEqual(await carts.call("a", "Show"), "NotRegistered")
 })

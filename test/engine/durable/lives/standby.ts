@@ -12,7 +12,7 @@ const replicator = { id: "replicator", soon: (run: () => void) => run() } as Mac
 const partsOf = ({ snapshots, strict }: Simulation.NodeStores) => ({ names: snapshots.names, snapshots, strict })
 
 const methodOf = (stores: Simulation.NodeStores, { method, store }: Simulation.StoreArrival): Methods[string] =>
-  (partsOf(stores)[method === "lookUp" ? "snapshots" : store] as unknown as Methods)[method]!
+  (partsOf(stores)[method === "lookUp" || method === "acquire" ? "snapshots" : store] as unknown as Methods)[method]!
 
 /** Makes the methods of `primary` call those of `standby` once that is promoted. */
 const redirect = (primary: object, standby: object, isPromoted: () => boolean): void => {

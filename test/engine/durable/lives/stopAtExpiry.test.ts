@@ -22,11 +22,11 @@ it.each(["strict", "gossip"])(
       wrapDatabase: (store) => ({
         ...store,
         commit: (commit) => {
-          // Three commits write the name's record: the registration, the expiry and the `stop`.
+          // Two commits write the name's record: the expiry and the `stop`.
           const position = commit.record === undefined ? 0 : ++recordCommits
           const committed = store.commit(commit)
-          if (position === 2) return Effect.andThen(stage.pass("expiry"), committed)
-          return position === 3 ? Effect.tap(committed, stage.pass("stop")) : committed
+          if (position === 1) return Effect.andThen(stage.pass("expiry"), committed)
+          return position === 2 ? Effect.tap(committed, stage.pass("stop")) : committed
         }
       })
     })

@@ -52,8 +52,8 @@ export class SerialStore {
       ...store,
       get: (sworm, name) => sworm === "" ? store.get(sworm, name) : serial(store.get(sworm, name)),
       fence: (...args) => serial(store.fence(...args)),
-      // A store may leave the row out of a lookup, so that `get` has to read it.
-      lookUp: (sworm, name) => store.lookUp(sworm, name, false)
+      // A store may leave the row out of an acquisition, so that `get` has to read it.
+      acquire: (acquisition) => store.acquire({ ...acquisition, withRow: false })
     }
   }
 }

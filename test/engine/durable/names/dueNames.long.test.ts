@@ -18,7 +18,8 @@ const withLookUps = (
 ): SnapshotStore.SnapshotStore => ({
   ...snapshots,
   isInMemory: false,
-  lookUp: (sworm, name, withRow) => around(name, snapshots.lookUp(sworm, name, withRow))
+  lookUp: (sworm, name, withRow) => around(name, snapshots.lookUp(sworm, name, withRow)),
+  acquire: (acquisition) => around(acquisition.name, snapshots.acquire(acquisition))
 })
 
 describe("sleeping processes with due timers", { timeout: TIMEOUT_MS }, () => {

@@ -71,7 +71,7 @@ describe("a message to a group of sleeping processes", { timeout: TIMEOUT_MS }, 
   })
 
   it("is logged and counted for members that can't be woken at all", async () => {
-    const { names, cluster } = await asleep(3, (store) => ({ ...store, lookUp: () => Effect.die("no such table") }))
+    const { names, cluster } = await asleep(3, (store) => ({ ...store, acquire: () => Effect.die("no such table") }))
     const before = droppedOn(cluster, "a")
     const events = droppedCasts(cluster)
     assert.strictEqual(await cluster.get("a", news), 0)

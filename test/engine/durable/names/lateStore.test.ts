@@ -7,7 +7,11 @@ it("a durable process is returned to no caller until its registration is stored"
   const books = new AccountCluster()
   const { stores, cluster } = books
   await cluster.form("a", "b")
-  const first = cluster.begin("a", (bank) => bank.register(NAME, Account, { init: ["sleep 100"] }))
+  // The timer of `init` belongs to the registration, and needs a commit after the acquisition.
+  const first = cluster.begin(
+    "a",
+    (bank) => bank.register(NAME, Account, { init: ["after 3600000 +late", "sleep 100"] })
+  )
   await cluster.until("it starts", () => books.count("sleep 100") === 1)
   stores.cut.add("a")
   await cluster.pass(1000)

@@ -110,17 +110,6 @@ describe("on a strict backend, an idle process", { timeout: TIMEOUT_MS }, () => 
     assert.strictEqual(failureOf(await cluster.ask("a", (rooms) => rooms.register("hall", Room, {}))), "NameTaken")
     assert.deepStrictEqual(await lines("b", "hall"), Exit.succeed(["first"]))
   })
-
-  it.each(["wakes", "is registered"])("responds only once its node owns its name (when it %s)", async (how) => {
-    const { add, asleep, cluster } = await open(STRICT, "a")
-    if (how === "wakes") await add()
-    await asleep()
-    cluster.world.stores.change({ away: "silent" }, { store: "strict" })
-    const call = cluster.begin("a", (rooms) => rooms.ensure(Sleeper, NAME, {}).Lines())
-    await cluster.always("it doesn't run", () => call.exit === undefined && cluster.running().length === 0, 1000)
-    cluster.world.stores.heal()
-    assert.deepStrictEqual(await cluster.ended(call), Exit.succeed(how === "wakes" ? ["first"] : []))
-  })
 })
 
 describe("switching the backend", { timeout: TIMEOUT_MS }, () => {

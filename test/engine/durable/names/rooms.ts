@@ -110,6 +110,7 @@ export class Stores {
       ...store,
       isInMemory: false,
       lookUp: (...args) => Effect.tap(store.lookUp(...args), afterRead),
+      acquire: (acquisition) => Effect.tap(store.acquire(acquisition), afterRead),
       names: { ...names, read: (...args) => Effect.tap(names.read(...args), afterRead) }
     }
   }

@@ -57,7 +57,6 @@ describe.each(["gossip", "strict"])("on %s, a durable process without a state", 
   it("is registered and deleted by transactions on its row and its record", async () => {
     const { cluster, commits, restartAll, store } = await open(backend)
     const storedClaim = () => decodeDurableName(Effect.runSync(store.names.read("Bells", [NAME]))[0]!.data).claim
-    assert.isTrue(commits[0])
     assert.isTrue(isTransactional(storedClaim()))
     assert.isDefined(Effect.runSync(store.get("Bells", NAME)))
     await restartAll()

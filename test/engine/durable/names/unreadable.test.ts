@@ -24,7 +24,7 @@ describe("a durable process", { timeout: TIMEOUT_MS }, () => {
   it("whose type no node defines loses no data, and the error names the missing type", async () => {
     const stores = new Stores()
     await leaveBehind(stores, ["hall"])
-    const stored = () => [recordOf(stores, "hall"), Effect.runSync(stores.snapshots.get("Rooms", "hall"))]
+    const stored = () => [recordOf(stores, "hall").data, Effect.runSync(stores.snapshots.get("Rooms", "hall"))]
     const before = stored()
     const cluster = new EngineCluster<Rooms, RoomsClient>(
       { service: Rooms, layer: withoutRoom },

@@ -16,7 +16,7 @@ import {
 } from "./rooms.ts"
 
 describe("many processes that start together", { timeout: TIMEOUT_MS }, () => {
-  it("read their states a few at a time, so that no read times out", async () => {
+  it("wake in time on a store that reads one state at a time", async () => {
     const stores = new Stores()
     const names = namesOf(200)
     await leaveBehind(stores, names, 60_000)
@@ -26,7 +26,6 @@ describe("many processes that start together", { timeout: TIMEOUT_MS }, () => {
     await startLater(cluster, 3_600_000, "a")
     await cluster.pass(6000)
     assert.strictEqual(withLine(stores, names, "rang").length, names.length)
-    assert.strictEqual(serial.most, 64)
     assert.strictEqual(warningsOf(cluster), "")
   })
 

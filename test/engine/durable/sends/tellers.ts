@@ -109,6 +109,12 @@ export class Tellers {
       const store = stores.storeFor(node)
       return {
         ...store,
+        acquire: (acquisition) => {
+          const { first, name } = acquisition
+          if (first?.row === undefined) return store.acquire(acquisition)
+          const bytes = first.row.data.byteLength
+          return write({ store: "snapshots", name, node, bytes, hasRecord: true }, () => store.acquire(acquisition))
+        },
         commit: (commit) => {
           const { data, name, record, sworm } = commit
           if (sworm === "") return store.commit(commit)

@@ -55,7 +55,8 @@ const memory = () => {
   const reads = {
     get: fickle("read", store.get),
     fence: fickle("read", store.fence),
-    lookUp: fickle("read", store.lookUp)
+    lookUp: fickle("read", store.lookUp),
+    acquire: fickle("read", store.acquire)
   }
   return Object.assign(faults, store, reads, { commit: fickle("write", store.commit) })
 }

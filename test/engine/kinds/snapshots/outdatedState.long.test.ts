@@ -104,10 +104,13 @@ describe("[H23] in a durable sworm", { timeout: TIMEOUT_MS }, () => {
     const { node } = await cluster.get("a", register(Stored, "one"))
     for (const op of ["1", "2"]) await cluster.get("a", add(Stored, "one", op))
     assert.strictEqual(counts.fences, 0)
-    await cluster.ended(cluster.moving("one", IDS.find((id) => id !== node)!, node))
-    const epoch = cluster.epoch("a", "one")
+    // The rebalancing that follows the cluster's start would move the process back.
+    await cluster.pass(10_000)
+    const target = IDS.find((id) => id !== node)!
+    await cluster.ended(cluster.moving("one", target, node))
+    const epoch = cluster.epoch(target, "one")
     for (const op of ["3", "4"]) await cluster.get("a", add(Stored, "one", op))
-    assert.deepStrictEqual([counts.fences, cluster.epoch("a", "one")], [0, epoch])
+    assert.deepStrictEqual([counts.fences, cluster.epoch(target, "one")], [0, epoch])
   })
 })
 

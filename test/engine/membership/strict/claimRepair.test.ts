@@ -91,7 +91,7 @@ const make = ({ deadlines = new Alarms(() => 0, () => {}), ttlSeconds = 1 } = {}
     store: "store",
     raiseLimit: "",
     onRefused: () => {},
-    lookups: new KeyLookups({} as SharedStore, nothing),
+    lookups: new KeyLookups({} as SharedStore, nothing, nothing),
     layout,
     mirror,
     commits,
@@ -371,27 +371,4 @@ describe("the periodic check of a node's names against the store", () => {
     assert.deepStrictEqual([...new Set(reads.mock.calls.map(([, key]) => key))], [KEY])
     assert.deepStrictEqual(commits.clear().flatMap(({ requests }) => requests), [[KEY, { _tag: "Free" }]])
   })
-})
-
-describe("data that was read before this node acquired the name", () => {
-  const freed = (key: string) => (mirror: StoreMirror) =>
-    mirror.apply({ revision: 11, events: [{ type: "delete", key: layout.name(key), revision: 11 }] })
-  const cases: ReadonlyArray<[string, boolean, (mirror: StoreMirror) => void, NameRecord?]> = [
-    ["is still valid if only other names have changed their owners", true, freed(nameKey("S", "other"))],
-    ["is outdated if another node has freed the name", false, freed(nameKey("S", "lamp"))],
-    ["is outdated if changes were missed", false, (mirror) => mirror.reset({ kvs: [], count: 0, revision: 11 })],
-    ["is outdated if the name was taken from a lost node", false, () => {}, held(OTHER)]
-  ]
-  for (const [title, holds, meanwhile, before] of cases) {
-    it.effect(title, () =>
-      Effect.gen(function* () {
-        const { commits, mirror, names } = make()
-        mirror.reset({ kvs: [], count: 0, revision: 9 })
-        const owning = names.owning("S", "lamp", 1, Effect.sync(names.watchVacancy("S", "lamp")))
-        const fiber = yield* Effect.forkChild(owning, { startImmediately: true })
-        meanwhile(mirror)
-        commits.clear()[0]!.onDone!(new Map([[nameKey("S", "lamp"), { epoch: 1, before, state: undefined }]]), [], 1)
-        assert.strictEqual(yield* Fiber.join(fiber), holds)
-      }))
-  }
 })

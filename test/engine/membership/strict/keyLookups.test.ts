@@ -24,7 +24,7 @@ const open = Effect.gen(function* () {
   const context = yield* Effect.context<never>()
   const scope = yield* Scope.fork(yield* Effect.scope)
   const fork = (effect: Effect.Effect<unknown>) => void Effect.runForkWith(context)(Effect.forkIn(effect, scope))
-  const lookups = new KeyLookups(storeOf(client), fork)
+  const lookups = new KeyLookups(storeOf(client), fork, () => {})
   const look = (key: string) => Effect.map(lookups.read(key), (kv) => kv === undefined ? undefined : text(kv.value))
   return { memory, other, counts, gate, look, scope }
 })

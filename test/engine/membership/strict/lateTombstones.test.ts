@@ -90,7 +90,7 @@ const open = (holder: string): Effect.Effect<Bed, EtcdError, Scope.Scope> =>
       store: "store",
       raiseLimit: "",
       onRefused: () => {},
-      lookups: new KeyLookups(store, nothing),
+      lookups: new KeyLookups(store, nothing, nothing),
       layout,
       mirror,
       commits,

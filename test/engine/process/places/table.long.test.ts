@@ -92,7 +92,9 @@ const play = async (place: string, fault: Fault) => {
     for (const name of ["subject", "other"]) yield* register(program, name)
     yield* (yield* client(program)).Fill()
   })
-  if (place !== "init") await run("a", Effect.forEach(programs, prepare, { concurrency: "unbounded" }))
+  // A sworm's first process takes longer to start, and the outage would begin before all have reached `init`.
+  const prepareForInit = (program: Program) => register(program, "other")
+  await run("a", Effect.forEach(programs, place === "init" ? prepareForInit : prepare, { concurrency: "unbounded" }))
   if (place === "stop: Moved" || place === "stop: Superseded") await start("b")
 
   for (const { seen } of programs) seen.isArmed = true

@@ -10,10 +10,10 @@ const withSlowRecord = async (
   const books: AccountCluster = new AccountCluster({
     store: (store) => ({
       ...store,
-      commit: (commit) => {
+      acquire: (acquisition) => {
         if (isArmed) books.stores.cut.add(slow)
         isArmed = false
-        return store.commit(commit)
+        return store.acquire(acquisition)
       }
     })
   })

@@ -79,14 +79,14 @@ it.each(["a", "c"])(
   async (id) => {
     let isHeld = true
     const held = Effect.repeat(Effect.sleep(10), { until: () => !isHeld })
-    let commits = 0
+    let writes = 0
     const { cluster } = new AccountCluster({
-      store: (store) => ({ ...store, commit: (commit) => (commits++, Effect.andThen(held, store.commit(commit))) })
+      store: (store) => ({ ...store, acquire: (request) => (writes++, Effect.andThen(held, store.acquire(request))) })
     })
     await cluster.form("a", "b", "c")
     const name = cluster.nameAt("b", (n) => `new-${n}@a`)
     const registering = cluster.begin(id, (bank) => bank.register(name, Account, { init: [] }))
-    await cluster.until("its commit has begun", () => commits > 0)
+    await cluster.until("its acquisition has begun", () => writes > 0)
     cluster.world.crash("b")
     await cluster.always("the registration waits", () => registering.exit === undefined, 1500)
     isHeld = false
