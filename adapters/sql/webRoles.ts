@@ -22,6 +22,8 @@ export const webGrantsSql = (placeholder: string): string =>
     LEFT JOIN pg_roles ON pg_roles.oid = grantee
     WHERE grantee = 0 OR rolname IN ('anon', 'authenticated') ORDER BY 1`
 
+const MAX_RETRIES = 3
+
 const statementsOf = (grants: SqlRows): ReadonlyArray<string> => grants.map(({ statement }) => String(statement))
 
 /**
@@ -35,8 +37,10 @@ export const revokeWebGrants = Effect.fnUntraced(function* <E>(
   const found = yield* findGrants
   if (found.length === 0) return undefined
   const statements = statementsOf(found.filter(({ revocable }) => revocable === true))
-  // A statement fails if another node runs it at the same time, so only the next query decides the outcome.
-  yield* Effect.forEach(statements, (statement) => Effect.ignore(run(statement)))
+  // A statement fails if another node changes the same table's privileges at the same time, so only the next query decides
+  // the outcome.
+  const revoke = (statement: string) => Effect.ignore(Effect.retry(run(statement), { times: MAX_RETRIES }))
+  yield* Effect.forEach(statements, revoke)
   const remaining = statementsOf(yield* findGrants)
   if (remaining.length > 0) {
     return "a web role can access Sworm's tables, and this role can't prevent that. Give the nodes a role with its own " +

@@ -35,6 +35,13 @@ it.effect("a statement that fails because another node has run it is no obstacle
     ({ refusal }) => expect(refusal).toBeUndefined()
   ))
 
+it.effect("a statement that collides with another node's statement for the same table is repeated", () =>
+  Effect.gen(function* () {
+    let attempts = 0
+    const run = () => Effect.suspend(() => ++attempts < 2 ? Effect.fail("tuple concurrently updated") : Effect.void)
+    expect(yield* revokeWebGrants(Effect.sync(() => attempts < 2 ? [OWNED] : []), run)).toBeUndefined()
+  }))
+
 it.effect("a privilege on which the node's own access depends stays, and the refusal has its statement", () =>
   Effect.map(check([OWNED, NEEDED], Effect.void), ({ refusal, statements }) => {
     expect(statements).toEqual([OWNED.statement])
