@@ -156,7 +156,7 @@ const leasesOf = ({ nodes }: State): ReadonlyArray<boolean> => nodes.map(({ hasL
 const isWaiting = ({ statements }: State, at: number): boolean =>
   statements.some(({ isAwaited, node }) => isAwaited && node === at)
 
-/** What a living owner responds when it is asked whether it still has the name. */
+/** Whether a living owner responds that it still has the name. */
 const usesName = (state: State, at: number): boolean =>
   state.nodes[at]!.instance !== undefined || state.holder === at || isWaiting(state, at)
 

@@ -26,7 +26,7 @@ import { isMember, type OwnerBackend } from "./ownerBackend.ts"
 /** The most statements of one acquisition, if other nodes keep changing the record. */
 const MAX_STATEMENTS = 5
 
-/** What an acquisition has found. This node owns the name in the first three cases. */
+/** The result of an acquisition. This node owns the name in the first three cases. */
 export type AcquiredName =
   /** The store has inserted the first record and row. */
   | { readonly _tag: "Registered" }

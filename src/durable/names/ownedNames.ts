@@ -16,7 +16,7 @@ import type { OwnerBackend } from "./ownerBackend.ts"
 import type { UnstartedLives } from "./unstartedLives.ts"
 
 /**
- * What an owner says about a name. `"registering"` means that its first `init` is running, so the name doesn't count as
+ * An owner's response about a name. `"registering"` means that its first `init` is running, so the name doesn't count as
  * registered yet. `"claimed"` means that the owner has no instance, but knows a claim. `"left"` means that it has neither, and
  * that all its writes of the name are stored.
  */

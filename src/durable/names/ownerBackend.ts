@@ -1,4 +1,4 @@
-/** What the owners of durable names need from the backend: which nodes have ended, and a way for claims to follow. */
+/** The backend's part in owning durable names: it says which nodes have ended, and carries the claims. */
 import { Effect, Exit } from "effect"
 import type { Authority } from "../../membership/backend.ts"
 import { sectionOf } from "../../membership/memberViews.ts"
