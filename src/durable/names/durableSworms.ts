@@ -9,6 +9,7 @@ import { CronJobs } from "./cronJobs.ts"
 import { DueNames } from "./dueNames.ts"
 import type { DurableNames } from "./durableNames.ts"
 import { NameLister } from "./nameLister.ts"
+import type { NameLookups } from "./nameLookups.ts"
 import { OrphanedNames } from "./orphanedNames.ts"
 import { auditSworm } from "./ownershipAudit.ts"
 import { StoreHosts } from "./storeHosts.ts"
@@ -42,6 +43,7 @@ export class DurableSworms implements Registry.StoredNames {
     core: Core,
     durable: DurableNames,
     waker: Waker,
+    lookups: NameLookups,
     rows: RowStore | undefined,
     moveAway: MoveProcessesToOtherNodes
   ) {
@@ -55,7 +57,7 @@ export class DurableSworms implements Registry.StoredNames {
     this.#cronJobs = new CronJobs(core, durable, this.#wakeLimiter)
     this.#orphans = new OrphanedNames(core, durable, rows, waker, this.#wakeLimiter)
     this.storeHosts = new StoreHosts(core)
-    this.listing = new NameLister(core, durable, waker, this.storeHosts)
+    this.listing = new NameLister(core, durable, waker, this.storeHosts, lookups)
   }
 
   clusterChanged(): void {

@@ -9,6 +9,7 @@
  */
 import { Effect, Option, Schedule, Stream } from "effect"
 import { Method } from "../../messaging/requests/table.ts"
+import type { StoredName } from "../../model/rows/nameRecords.ts"
 import type { Core } from "../../node/core.ts"
 import type { RegisteredName } from "../../node/directory/registeredNames.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
@@ -18,6 +19,7 @@ import type { DurableEntry, GroupMembers, StoredQuery } from "../../Registry.ts"
 import { Unavailable } from "../../SwormError.ts"
 import { compareUtf8 } from "../../util/compareUtf8.ts"
 import type { DurableNames } from "./durableNames.ts"
+import type { NameLookups } from "./nameLookups.ts"
 import type { StoreHosts } from "./storeHosts.ts"
 import type { Waker } from "./waker.ts"
 
@@ -44,8 +46,10 @@ export class NameLister {
   readonly #durable: DurableNames
   readonly #waker: Waker
   readonly #storeHosts: StoreHosts
+  readonly #lookups: NameLookups
 
-  constructor(core: Core, durable: DurableNames, waker: Waker, storeHosts: StoreHosts) {
+  constructor(core: Core, durable: DurableNames, waker: Waker, storeHosts: StoreHosts, lookups: NameLookups) {
+    this.#lookups = lookups
     this.#storeHosts = storeHosts
     this.#waker = waker
     this.#core = core
@@ -238,28 +242,46 @@ export class NameLister {
     if (!this.#durable.storesNamesOf(sworm)) return Effect.fail("it is not hosted here any more")
     const { access } = this.#durable
     const limit = Math.min(query.limit ?? MAX_PAGE_SIZE, MAX_PAGE_SIZE)
-    return Effect.flatMap(access.use("list names", (store) => store.list(sworm, { ...query, limit })), (records) => {
-      const listed = records.flatMap((record) => {
-        const decoded = access.decode(record)
-        // A store lists the record of a deleted process while that record shows an unfinished erasure of the row.
-        if (decoded !== "undecodable" && decoded.claim === undefined) return []
-        const claim = decoded === "undecodable" ? undefined : decoded.claim
-        return this.#isDeleted(sworm, record.name, claim) ? [] : [toListedEntry(record.name, claim, record.groups)]
-      })
+    return Effect.gen({ self: this }, function* () {
+      const records = yield* access.use("list names", (store) => store.list(sworm, { ...query, limit }))
+      const listed = yield* this.#registeredAmong(sworm, records)
       // An empty page would mean the end of the list, so the next page is read instead.
       return listed.length === 0 && records.length > 0
-        ? this.#readOwnStore(sworm, { ...query, after: records.at(-1)!.name })
-        : Effect.succeed(listed)
+        ? yield* this.#readOwnStore(sworm, { ...query, after: records.at(-1)!.name })
+        : listed
     })
+  }
+
+  /** Omits the records of deleted processes, and of those whose first `init` has not succeeded yet. */
+  #registeredAmong(
+    sworm: string,
+    records: ReadonlyArray<StoredName>
+  ): Effect.Effect<ReadonlyArray<RegisteredName>, string> {
+    const listed = new Map<string, RegisteredName>()
+    const unconfirmed: Array<string> = []
+    for (const stored of records) {
+      const decoded = this.#durable.access.decode(stored)
+      const record = decoded === "undecodable" ? undefined : decoded
+      // A store lists the record of a deleted process while that record shows an unfinished erasure of the row.
+      if (record !== undefined && (record.claim === undefined || this.#isDeleted(sworm, stored.name, record.claim))) {
+        continue
+      }
+      listed.set(stored.name, toListedEntry(stored.name, record?.claim, stored.groups))
+      if (record !== undefined && this.#lookups.mayBeRegistering(sworm, stored.name, record)) {
+        unconfirmed.push(stored.name)
+      }
+    }
+    const confirm = (name: string): Effect.Effect<unknown, string> =>
+      Effect.map(this.#lookups.find(sworm, name), (found) => found?.name === name || listed.delete(name))
+    return Effect.map(Effect.forEach(unconfirmed, confirm, { concurrency: "unbounded" }), () => [...listed.values()])
   }
 
   /**
    * Whether the registry shows that the process with this stored claim has been deleted. The store is about to get
    * that deletion, or has lost it.
    */
-  #isDeleted(sworm: string, name: string, claim: Claim | undefined): boolean {
-    return claim !== undefined &&
-      haveRegistrationsEnded(claim.registrations, this.#core.parts.directory.view(sworm, name).deletedIds)
+  #isDeleted(sworm: string, name: string, claim: Claim): boolean {
+    return haveRegistrationsEnded(claim.registrations, this.#core.parts.directory.view(sworm, name).deletedIds)
   }
 }
 

@@ -39,6 +39,11 @@ export class NameLookups {
     )
   }
 
+  /** Whether only the owner can tell if the process of a record is registered: its claim follows its first `init`. */
+  mayBeRegistering(sworm: string, name: string, { owner }: DurableName): boolean {
+    return owner !== undefined && !this.#core.parts.directory.isClaimed(sworm, name) && isMember(this.#core, owner)
+  }
+
   /**
    * Works like `read`, and asks the owner whether the process is registered yet. An owner that has left the name may have
    * freed it after the read, so the record is then read again. `left` is the record of that owner.

@@ -1,5 +1,5 @@
 /** A durable counter whose life is stored before its first `init`, on a simulated cluster. */
-import { Effect, Layer, Option, Ref, Schema, type Scope } from "effect"
+import { Effect, Layer, Option, Ref, Schema, type Scope, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Node, Process, type SnapshotStore, Sworm } from "@sworm/sworm"
 import { decodeDurableName } from "../../../../src/protocol/rules/durableNames.ts"
@@ -85,6 +85,8 @@ export const openLamps = async (
     names: stores.get("a")!.names,
     added: (id: string, name = NAME, start = 0) =>
       cluster.get(id, (lamps) => lamps.ensure(Lamp, name, { start }).Add()),
+    listed: (id: string) =>
+      cluster.get(id, (lamps) => Stream.runCollect(Stream.map(lamps.list({ prefix: "lamp" }), ({ name }) => name))),
     /** Makes the strict backend refuse the requests of a node, whose claims then stay on their way. */
     withholdClaims: (node: string): void =>
       cluster.world.stores.change({ away: "refusing" }, { store: "strict", node }),

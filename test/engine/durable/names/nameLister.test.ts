@@ -4,6 +4,7 @@ import { Effect, FiberSet, Stream } from "effect"
 import { SnapshotStore } from "@sworm/sworm"
 import { SortedNameCache } from "../../../../src/node/directory/sortedNameCache.ts"
 import type { DurableNames } from "../../../../src/durable/names/durableNames.ts"
+import type { NameLookups } from "../../../../src/durable/names/nameLookups.ts"
 import { StoreHosts } from "../../../../src/durable/names/storeHosts.ts"
 import { StoreAccess } from "../../../../src/durable/names/storeAccess.ts"
 import type { Core } from "../../../../src/node/core.ts"
@@ -85,7 +86,8 @@ const makeCluster = (fork: (effect: Effect.Effect<void>) => void = () => {}) => 
       storeHostsOf: () => events.hosts,
       access
     } as unknown as DurableNames
-    return new NameLister(core, durable, { lacksHost: () => false } as unknown as Waker, new StoreHosts(core))
+    const lookups = { mayBeRegistering: () => false } as unknown as NameLookups
+    return new NameLister(core, durable, { lacksHost: () => false } as unknown as Waker, new StoreHosts(core), lookups)
   }
   const write = (name: string, claim: Claim) =>
     Effect.asVoid(Effect.orDie(store.write([{

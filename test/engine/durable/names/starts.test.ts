@@ -48,7 +48,7 @@ describe.each(backends)("on the %s backend", (backend) => {
   })
 
   it("a name is not registered during its first init", async () => {
-    const { cluster, hooks, record } = await openLamps(backend)
+    const { cluster, hooks, listed, record } = await openLamps(backend)
     hooks.start = () => Effect.sleep(2000)
     const registering = cluster.begin("a", (lamps) => lamps.register(NAME, Lamp, { start: 0 }))
     await cluster.pass(10 * TRIP_MS)
@@ -60,9 +60,19 @@ describe.each(backends)("on the %s backend", (backend) => {
         (lamps) => lamps.whereis(NAME, backend === "strict" ? "linearizable" : "owner")
       )
       assert.isTrue(Option.isNone(ref))
+      assert.deepStrictEqual(await listed(id), [])
+      assert.strictEqual(await cluster.get(id, (lamps) => lamps.count()), 2)
     }
     assert.isUndefined(registering.exit)
     assert.isTrue(Exit.isSuccess(await cluster.ended(registering)))
+    assert.deepStrictEqual(await listed("a"), [NAME])
+  })
+
+  it("a name is listed on every node as soon as its first call has returned", async () => {
+    const { added, listed, withholdClaims } = await openLamps(backend)
+    withholdClaims("b")
+    await added("b")
+    assert.deepStrictEqual(await listed("a"), [NAME])
   })
 
   it("a failed init frees the name, and the next start has other args and a higher epoch", async () => {
