@@ -250,14 +250,14 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       `if (ownership !== "left") return ownership === "registering"`,
       `if (false) return ownership === "registering"`
     ),
-    test: [announcements, "keeps its name"]
+    test: [announcements, "has become the home of a name"]
   },
   {
     id: "acquisition-outlives-lease",
     what: "a process starts from an acquisition that its node has sent under an earlier lease",
     rule: "R1",
     edits: edit(acquisitions, "backend.term() === term ?", "true ?"),
-    test: [announcements, "after its node has lost its lease"]
+    test: [announcements, "sent under an earlier lease"]
   },
   {
     id: "failed-init-keeps-name",

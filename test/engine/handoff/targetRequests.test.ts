@@ -2,7 +2,7 @@ import { expect, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { TestClock } from "effect/testing"
 import { moveOnStrictBackend } from "../../../src/handoff/moveOnStrictBackend.ts"
-import { sendCommits } from "../../../src/handoff/targetRequests.ts"
+import { type Released, sendCommits } from "../../../src/handoff/targetRequests.ts"
 import type { Core } from "../../../src/node/core.ts"
 import { sectionId } from "../../../src/protocol/rules/ids.ts"
 import { stub, timeParts } from "../../support/stubs.ts"
@@ -30,3 +30,23 @@ it.effect.each([
     yield* TestClock.adjust(2000)
     expect([attempts, commit.pollUnsafe()]).toEqual([sent, Exit.void])
   }))
+
+it.effect.each([
+  { rejected: [0], committed: [["second", "third"]] },
+  { rejected: [1, 2], committed: [["first"]] }
+])(
+  "a batch is committed without the releases $rejected, which the database rejects",
+  ({ committed, rejected }) =>
+    Effect.gen(function* () {
+      const requests: Array<ReadonlyArray<string>> = []
+      const ask = (_node: string, _method: unknown, commits: ReadonlyArray<{ readonly name: string }>) =>
+        Effect.sync(() => requests.push(commits.map(({ name }) => name)))
+      const core = stub<Core>({ parts: { nowMs: () => 0, options: { handoffTimeoutMs: 400 }, requests: { ask } } })
+      const accepted = (version: number) => Effect.succeed(!rejected.includes(version))
+      const batch = ["first", "second", "third"].map((name, version) =>
+        stub<Released>({ process: { name }, version, parts: [{ messages: [] }] })
+      )
+      yield* sendCommits(core, moveOnStrictBackend(core, stub({ accepted }), stub({})), "b", sectionId("b", 1), batch)
+      expect(requests).toEqual(committed)
+    })
+)

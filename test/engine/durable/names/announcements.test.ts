@@ -1,6 +1,7 @@
 // On a strict backend, the claim of a durable process follows its start, and the record owns the name until then.
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Exit, Option, Stream } from "effect"
+import { Effect, Exit, Latch, Option, Stream } from "effect"
+import { Handoff } from "@sworm/sworm"
 import { ANNOUNCEMENT_DELAY_MS } from "../../../../src/membership/strict/sections.ts"
 import { failureOf } from "../../engineCluster.ts"
 import { Lamp, NAME, openLamps, TRIP_MS } from "./lamps.ts"
@@ -153,6 +154,48 @@ describe("a process that wakes", () => {
     assert.strictEqual(starts[0]!.node, "a")
     for (const { epoch } of starts.slice(1)) assert.isAbove(epoch, starts[0]!.epoch)
   })
+})
+
+it("a node that has become the home of a name doesn't take it from an owner whose claim is on its way", async () => {
+  const { add, added, cluster, requests, starts, withholdClaims } = await openLamps("strict")
+  await cluster.get("b", () => Handoff.Handoff.use((handoff) => handoff.cordon()))
+  await cluster.pass(10 * TRIP_MS)
+  withholdClaims("a")
+  await added("a")
+  await cluster.get("b", () => Handoff.Handoff.use((handoff) => handoff.uncordon()))
+  await cluster.pass(10 * TRIP_MS)
+  requests.length = 0
+  const call = add("b")
+  await cluster.until("the home has tried to acquire the name", () => requests.includes("acquire"))
+  await cluster.always("it runs once", () => starts.length === 1, 3000)
+  cluster.world.stores.heal()
+  assert.deepStrictEqual(await cluster.ended(call), Exit.succeed(2))
+})
+
+it("an acquisition that was sent under an earlier lease doesn't start a life that has ended since", async () => {
+  const response = Latch.makeUnsafe(true)
+  const { add, added, cluster, starts, withholdClaims } = await openLamps("strict", ["a", "b"], {
+    leaseTtl: 2000,
+    wrap: (store) => ({
+      ...store,
+      acquire: (request) =>
+        Effect.tap(store.acquire(request), request.owner.endsWith("/b") ? response.await : Effect.void)
+    })
+  })
+  response.closeUnsafe()
+  const call = add("b")
+  await cluster.pass(10 * TRIP_MS)
+  withholdClaims("b")
+  await cluster.until("b is gone", () => cluster.status("a", "b") !== "alive")
+  assert.strictEqual(await added("a"), 1)
+  await cluster.get("a", (lamps) => lamps.unregister(NAME))
+  cluster.world.stores.heal()
+  await cluster.until("b is back", () => cluster.status("a", "b") === "alive")
+  await cluster.pass(10 * TRIP_MS)
+  response.openUnsafe()
+  assert.deepStrictEqual(await cluster.ended(call), Exit.succeed(1))
+  assert.deepStrictEqual(starts.map(({ node }) => node), ["a", "b"])
+  assert.isAbove(starts[1]!.epoch, starts[0]!.epoch)
 })
 
 it("durable processes move in batches, and leave no copy of their states in the backend", async () => {
