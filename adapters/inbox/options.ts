@@ -26,7 +26,7 @@ export interface InboxOptions {
 
 /** The options of an inbox's `send`. */
 export interface InboxSendOptions<Args> {
-  /** Identifies the message among those of its receiver. Another message with this id is ignored. Required. */
+  /** Identifies the message among those of its receiver. Another message with this id is ignored. */
   readonly id: string
   /**
    * The earliest time of the delivery, as a date or in ms since 1970. A date with a time zone, such as one of Luxon, keeps
@@ -43,7 +43,7 @@ export interface InboxSendOptions<Args> {
 
 /** The options of an inbox's `reschedule`. */
 export interface InboxRescheduleOptions<Tag, Payload> {
-  /** The new time, in any form that `send` accepts. Required. */
+  /** The new time, in any form that `send` accepts. */
   readonly at: DateTime.DateTime.Input
   /** A `tag` and a `payload` that replace those of the message. The message keeps its `start`. Default: no change. */
   readonly message?: { readonly tag: Tag; readonly payload: Payload } | undefined

@@ -236,7 +236,7 @@ const ofNodes = (): ReadonlyArray<Limit> => [
   ["the response of a discovery source", `within ${time("adapters/discovery/combine.ts", "LOOKUP_TIMEOUT_MS")}`],
   [
     "how long a joining node waits for unresponsive members",
-    `${time("src/node/readiness.ts", "MIN_WAIT_MS")}; on gossip without a store, 12 s with \`Setup\``
+    `${time("src/node/readiness.ts", "MIN_WAIT_MS")}; on gossip, 12 s if the node has a sworm in memory`
   ],
   [
     "how long a leaving node waits for a joining node, if no other node can take its processes",

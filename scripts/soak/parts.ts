@@ -28,9 +28,8 @@ export const parts: Readonly<Record<string, Part>> = {
   // When all nodes are killed together, no durable process is lost, and no deleted process returns. The test takes
   // about 15 minutes.
   durable: { script: "test/cluster/soak.ts", args: ["durable", "--runs", "50"] },
-  // No state is lost while 30 nodes are replaced in turn under 500 calls a second, including by another release. The
-  // test takes about 7 minutes. A cluster in which a stalled node was declared dead is ignored, because that case is a
-  // network partition.
+  // No state is lost while 30 nodes are replaced in turn under 500 calls a second. The test takes about 7 minutes. A
+  // cluster in which a stalled node was declared dead is ignored, because that case is a network partition.
   replaced: { script: "test/cluster/soak.ts", args: ["replaced", "--runs", "30"] },
   // No call fails or runs twice while three web servers behind haproxy restart in turn. The test takes about 7 minutes.
   web: { script: "test/cluster/soak.ts", args: ["web", "--runs", "15"] },

@@ -1,6 +1,6 @@
 /**
  * Sends snapshots to replicas. For a large state, only a patch against the previous snapshot is sent, if the replica
- * has that snapshot and supports patches.
+ * has that snapshot.
  */
 import { type Cause, type Effect, Exit } from "effect"
 import { hasFailedAs } from "../messaging/requests/exchange.ts"

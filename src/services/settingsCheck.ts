@@ -53,7 +53,7 @@ interface OwnSettings extends Settings {
 interface SettingsResponse {
   /** The ids of the sworms that both nodes hosted at the time of the request, joined by newlines. */
   readonly sharedSworms: string
-  /** Missing if the node's release doesn't support the request, or if its response can't be decoded. */
+  /** Missing if the request has failed for good, or if its response can't be decoded. */
   readonly settings: Settings | undefined
 }
 

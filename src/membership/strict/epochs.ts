@@ -6,10 +6,7 @@
  * is written.
  */
 
-/**
- * Nodes of release 0.1 assign this many epochs to each revision. Those nodes stop working before `EARLY_REVISIONS` is
- * reached.
- */
+/** The number of epochs for each of the first revisions. It can't be lowered, since users have stored such epochs. */
 const EARLY_EPOCHS_PER_REVISION = 2 ** 20
 const EARLY_REVISIONS = 2 ** 23
 const EARLY_EPOCHS = EARLY_REVISIONS * EARLY_EPOCHS_PER_REVISION

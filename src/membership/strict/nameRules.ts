@@ -164,8 +164,8 @@ const planHold = (
   const { epoch, isNew } = request
   const { layout, self } = knowledge
   if (known === undefined) {
-    // A new name's epoch is raised to the first epoch of the latest known revision. `effectiveRecord` does the same
-    // when it reads, but nodes of release 0.1 use the stored epoch without adjustment.
+    // A new name's epoch is raised to the first epoch of the latest known revision. `effectiveRecord` raises it
+    // further once the revision of the write is known.
     const newEpoch = isNew ? Math.max(epoch, firstEpochOf(knowledge.revision())) : epoch
     const revision = revisionOfEpoch(newEpoch)
     const when = [requireAbsent(layout.name(name))]

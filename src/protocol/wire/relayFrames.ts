@@ -5,7 +5,7 @@
  *  a                          relay                         b
  *    pass(to b, session, …) ---->
  *                               from(a, session, …) ------->
- *    <------- lost(b, session)      if the relay has no connection to b, or b doesn't support relaying
+ *    <------- lost(b, session)      if the relay has no connection to b
  * ```
  */
 import { bytes, count, flag, format, indexed, plain, text, type VariantOf, variants } from "./formats.ts"
