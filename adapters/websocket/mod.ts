@@ -9,9 +9,9 @@ import { hostname } from "node:os"
 import * as Discovery from "../../src/Discovery.ts"
 import * as Relaying from "../../src/messaging/transport/relaying.ts"
 import * as Node from "../../src/Node.ts"
-import { InvalidInput, TransportError } from "../../src/SwormError.ts"
+import { type InvalidInput, TransportError } from "../../src/SwormError.ts"
 import { Transport } from "../../src/Transport.ts"
-import { flagOf, peersOfEnvironment, variable } from "../../src/util/environment.ts"
+import { peersOfEnvironment } from "../../src/util/environment.ts"
 import { info, warn } from "../../src/util/log.ts"
 import * as Known from "../../src/util/options/knownOptions.ts"
 import { validOptions } from "../../src/util/options/checks.ts"
@@ -23,15 +23,16 @@ import { withShutdownClock } from "../../src/util/time/shutdownClock.ts"
 import { ProgramEnd } from "../../src/util/programEnd.ts"
 import { listenToCommand } from "../internal/run/ipcChannel.ts"
 import { programEnd } from "../internal/signals/programEnd.ts"
-import { type Address, advertised, DEFAULT_PORT, formatAddress, isLoopback, parseAddress } from "./address.ts"
+import { checkAccess } from "./access.ts"
+import { type Address, advertised, formatAddress, isLoopback, parseAddress } from "./address.ts"
 import { makeDeathProofs } from "./deathProofs.ts"
 import { machineId } from "./machineId.ts"
 import { makeReadMemory } from "./memoryUsage.ts"
-import { type Secret, secretsOf } from "./secrets.ts"
+import type { Secret } from "./secrets.ts"
 import { listen } from "./server.ts"
 import { signing } from "./signing.ts"
 import { type Tls, watchTls } from "./tls.ts"
-import { resolveVisitorKinds, type VisitorOptions } from "./visitors.ts"
+import type { VisitorOptions } from "./visitors.ts"
 import { WebSockets } from "./WebSockets.ts"
 
 export type { Secret } from "./secrets.ts"
@@ -144,17 +145,7 @@ const make = Effect.fnUntraced(function* (
     ...pickKnownOptions(Known.node, options),
     host: hostname().replace(/[^\x21-\x7e]/g, "").slice(0, 64) || "node"
   })
-  const secrets = secretsOf(options.secret)
-  if (secrets instanceof InvalidInput) return yield* secrets
-  const visitorKinds = resolveVisitorKinds(options.visitors ?? {}, secrets)
-  if (visitorKinds instanceof InvalidInput) return yield* visitorKinds
-  const isVisitor = options.visitor === true
-  if (isVisitor && typeof options.listen === "string") return yield* visitorListenError(options.listen)
-  const listenAddress = isVisitor || options.listen === false ? undefined : yield* checkListenAddress(
-    options.listen ?? variable("SWORM_LISTEN") ?? `127.0.0.1:${DEFAULT_PORT}`,
-    secrets,
-    options.tls
-  )
+  const { isVisitor, listenAddress, secrets, visitorKinds } = yield* checkAccess(options)
   const limits = {
     getTls: options.tls ? yield* watchTls(options.tls) : undefined,
     maxFrameBytes: options.maxFrameBytes ?? 1024 * 1024,
@@ -206,35 +197,6 @@ const make = Effect.fnUntraced(function* (
       Effect.isEffect(discovery) ? yield* Effect.provideService(discovery, Discovery.Self, self) : discovery
     )
   )
-})
-
-const visitorListenError = (address: string): TransportError =>
-  new TransportError({
-    reason: "Configuration",
-    address,
-    detail: "a visitor doesn't listen, since no member dials it: leave listen out"
-  })
-
-/** Parses the address to listen on. If other machines can reach it, the node needs a secret and a decision about TLS. */
-const checkListenAddress = Effect.fnUntraced(function* (
-  text: string,
-  secrets: ReadonlyArray<string>,
-  tls: WebSocketOptions["tls"]
-): Effect.fn.Return<Address, TransportError | InvalidInput> {
-  const address = parseAddress(text)
-  if (address instanceof TransportError) return yield* address
-  if (isLoopback(address.host)) return address
-  if (secrets.includes("")) {
-    const detail = "a node that other machines can reach needs a secret, the same on all nodes: set the option secret"
-    return yield* new TransportError({ reason: "Configuration", address: text, detail })
-  }
-  if (tls || (tls ?? flagOf(variable("SWORM_TLS")?.trim() ?? "")) === false) return address
-  return yield* new InvalidInput({
-    what: "option tls",
-    detail: `other machines can reach this node at ${text}, and without TLS they could read and change its traffic. ` +
-      "Set the option tls, or with Setup.config the variables SWORM_TLS_CERT, SWORM_TLS_KEY, SWORM_TLS_CA and " +
-      "SWORM_TLS_NAME. If you trust the network, set tls: false or SWORM_TLS=false"
-  })
 })
 
 /**
