@@ -134,13 +134,14 @@ export class DurableStarts {
       onSuccess: (acquired) => this.#onAcquired(start, acquired) ?? refusal ?? tryAgain
     })
     const ended = onExitOfBegun(started, () => start.life && unstarted.end(sworm, name, start.life.claim))
-    // The caller of a failed `init` must find the name free.
-    const freed = Effect.catchTag(
-      ended,
-      "StartFailed",
-      (error) => Effect.andThen(Effect.ignore(unstarted.settle(sworm, name)), Exit.fail(error))
-    )
-    return command.isForCall === true ? freed : steps.awaitAcceptance(freed)
+    // `StartFailed` says that the name is free. Until the store knows that, the loss of this node leaves the name registered.
+    const freed = Effect.catchTag(ended, "StartFailed", (error) =>
+      Effect.matchEffect(unstarted.settle(sworm, name), {
+        onFailure: (why) =>
+          unavailable(command, `its init has failed (${error.detail}), and the name may not be free: ${why}`),
+        onSuccess: () => Exit.fail(error)
+      }))
+    return command.claimMayWait === true ? freed : steps.awaitAcceptance(freed)
   }
 
   /** A start that has lost its lease is no fault of the store, and is retried. */
@@ -178,7 +179,7 @@ export class DurableStarts {
         return this.#startFreeName(start, acquired)
       case "Sleeping": {
         const isTarget = acquired.sleeping.claim.spec?.type === command.registration.spec!.type
-        wakes.start(sworm, acquired, isTarget, command.isForCall === true)
+        wakes.start(sworm, acquired, isTarget, command.claimMayWait === true)
         return tryAgain
       }
       case "Alias":
@@ -201,7 +202,7 @@ export class DurableStarts {
       // A host that keeps the sworm in memory knows no record, and acquires its names in the backend.
       const started = catchAsDefect(() =>
         areAllHostsDurable(hosts, parts.directory, sworm)
-          ? backend.owningByRecord(sworm, name, command.isForCall === true, beginUnlessRefused)
+          ? backend.owningByRecord(sworm, name, command.claimMayWait === true, beginUnlessRefused)
           : steps.asOwner(command, beginUnlessRefused)
       )
       if (!isSuccessExit(started)) {

@@ -17,8 +17,8 @@ export interface StartCommand {
   readonly epoch: number
   /** The hybrid-clock timestamp of the registration, which orders claims with the same epoch. */
   readonly start: number
-  /** Whether a call on this node starts the process, so that no other node waits for its claim. */
-  readonly isForCall?: boolean | undefined
+  /** Whether the start needn't wait for its claim, since a call on this node is about to commit the first turn. */
+  readonly claimMayWait?: boolean | undefined
 }
 
 /** The outcome of an attempt to register a name; `RETRY` if it has to be repeated. */

@@ -38,8 +38,8 @@ export interface PendingRegistration {
   isReplicating: boolean
   /** Whether the last attempt has found the name taken by a process that is being deleted. */
   awaitsDeletion: boolean
-  /** Whether a call through `ensure` makes the registration, and follows it immediately. */
-  isForCall: boolean
+  /** See `StartCommand.claimMayWait`. */
+  claimMayWait: boolean
 }
 
 export type FirstResponse = RequestWithResponse<RegisterRequest, AttemptOutcome>
@@ -67,13 +67,13 @@ export class RegistrationAttempts {
 
   /** Begins an attempt. `firstResponse` is the response to a request that was sent ahead. */
   begin(pending: PendingRegistration, firstResponse?: FirstResponse): StartAttempt {
-    const { isForCall, reg, registration } = pending
+    const { claimMayWait, reg, registration } = pending
     const { members, node } = this.#core.parts
     const registrar = firstResponse?.node ?? this.#registrarOf(pending)
     if (registrar === undefined) return this.#retryUnlessAllLeave(pending)
     const view = firstResponse?.body.view ?? members.view().hash
     if (registrar === node.id) {
-      return this.#registrar.serve({ view, reg, registration, caller: node.section, isForCall })
+      return this.#registrar.serve({ view, reg, registration, caller: node.section, claimMayWait })
     }
     const registered = firstResponse?.response._tag === "Success"
       ? registrationOfOutcome(firstResponse.response.value)

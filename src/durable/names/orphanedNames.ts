@@ -60,20 +60,33 @@ export class OrphanedNames {
       if (!isDue) continue
       const isWanted = (): boolean =>
         this.#watched.get(sworm)?.searches === searches && this.#durable.storesNamesOf(sworm)
-      const search = Effect.andThen(Effect.yieldNow, this.#search(sworm, isWanted))
+      const search = Effect.andThen(Effect.yieldNow, this.#search(sworm, isWanted, new Set()))
       this.#core.parts.fork(Effect.ignore(Effect.retry(search, Schedule.spaced(RETRY_MS))))
     }
   }
 
+  /**
+   * `unwoken` has the orphans whose wakes have failed in earlier attempts of this search. A failed wake may have acquired the
+   * record, which then no longer shows that the process has served.
+   */
   readonly #search = Effect.fnUntraced({ self: this }, function* (
     this: OrphanedNames,
     sworm: string,
-    isWanted: () => boolean
+    isWanted: () => boolean,
+    unwoken: Set<string>
   ): Effect.fn.Return<void, string> {
     const { directory, node } = this.#core.parts
     const isSearched = (owner: SectionId): boolean =>
       owner === node.section || (this.#durable.isScannerOfSworm(sworm) && !isMember(this.#core, owner))
     let failure: string | undefined
+    const wakeAll = (names: ReadonlyArray<string>): Effect.Effect<void> =>
+      this.#wakeLimiter.each(sworm, names, (name, outcome) =>
+        Effect.sync(() => {
+          if (outcome._tag !== "Failed" || outcome.isLasting) return void unwoken.delete(name)
+          unwoken.add(name)
+          failure = outcome.why
+        }))
+    if (isWanted()) yield* wakeAll([...unwoken])
     for (let after: OwnedQuery["after"] | undefined = { owner: "" }; after !== undefined && isWanted();) {
       const query: OwnedQuery = { after, limit: PAGE_SIZE }
       const page = yield* this.#durable.access.use(
@@ -84,10 +97,7 @@ export class OrphanedNames {
       const served = yield* Effect.filter(orphans, (orphan) => this.#hasServed(sworm, orphan), {
         concurrency: CONCURRENCY
       })
-      yield* this.#wakeLimiter.each(sworm, served.map(({ name }) => name), (_, outcome) =>
-        Effect.sync(() => {
-          if (outcome._tag === "Failed" && !outcome.isLasting) failure = outcome.why
-        }))
+      yield* wakeAll(served.map(({ name }) => name))
       const last = page.length < PAGE_SIZE ? undefined : page.at(-1)!
       after = last === undefined || isSearched(last.owner) ? last : { owner: last.owner }
     }

@@ -135,7 +135,8 @@ export class StoreSections implements Contract {
     const change: StoreChange = {
       requests: key.startsWith("n") ? this.#requestsOf(key, value as NameEntry | undefined) : [],
       writes: [entry, ...moveStateDeletions, { put: layout.version(own), value: encodeVersion(version) }],
-      isWanted: () => this.#isLatest(key, version),
+      // A tombstone doesn't describe its process, so watches on other nodes need the announcement before it.
+      isWanted: () => this.#isLatest(key, version) || (isUnannounced && mode === "live" && this.#isDeleted(key)),
       onDone: (_, deleted) => {
         const isFirst = mode === "live" && !this.#hasUnreleasedClaim(key)
         if (key.startsWith("n")) {
@@ -215,6 +216,11 @@ export class StoreSections implements Contract {
    */
   noteMoveState(key: string): void {
     this.#namesWithMoveState.add(key)
+  }
+
+  #isDeleted(key: string): boolean {
+    const entry = this.replica.get(this.replica.own, key) as NameEntry | undefined
+    return entry?.tombstone !== undefined && entry.claim === undefined
   }
 
   #isPrepared(key: string): boolean {

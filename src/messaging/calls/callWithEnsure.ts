@@ -27,6 +27,7 @@ const NOT_SENT: UndecidedRegistration = { reg: undefined, spentMs: 0, isAcknowle
  */
 export const callWithEnsure = (
   { name, start, sworm, timeoutMs }: EnsuredCallee,
+  isRead: boolean,
   call: (callee: Callee) => CallEffect,
   nowMs: () => number,
   failedAttempt?: CallEffect,
@@ -44,6 +45,7 @@ export const callWithEnsure = (
     const ensuringCall: EnsuringCall = {
       sworm,
       name,
+      isRead,
       earlyTimeoutMs,
       undecided: earlyTimeoutMs === undefined ? undecided : NOT_SENT
     }

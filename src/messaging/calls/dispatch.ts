@@ -309,14 +309,15 @@ export const make = Effect.fnUntraced(function* (
   const { call: attempt } = withLocalMessageChecks(localMessages, makeDirectDispatch(begin), checks)
   const beginEnsured = closing.watching(observing.wrap((callee: EnsuredCallee, message, input) => {
     const callOnce = (to: Callee) => attempt(to, message, input)
-    if (!isHere(callee.sworm, callee.name)) return callWithEnsure(callee, callOnce, nowMs)
+    const isRead = message.isRead === true
+    if (!isHere(callee.sworm, callee.name)) return callWithEnsure(callee, isRead, callOnce, nowMs)
     const firstAttempt = beginEagerly(callOnce(callee))
     if (isSuccessExit(firstAttempt)) return firstAttempt
     const sinceMs = nowMs()
     return Effect.catchIf(
       firstAttempt,
       isUndeliveredCallError,
-      (error) => callWithEnsure(callee, callOnce, nowMs, Exit.fail(error), sinceMs)
+      (error) => callWithEnsure(callee, isRead, callOnce, nowMs, Exit.fail(error), sinceMs)
     )
   }))
 

@@ -17,6 +17,8 @@ export interface UndecidedRegistration {
 export interface EnsuringCall {
   readonly sworm: string
   readonly name: string
+  /** Whether the call only reads, and therefore commits nothing. */
+  readonly isRead: boolean
   /** The call's timeout, if the name has not been looked up, so that the registration is an early one. */
   readonly earlyTimeoutMs: number | undefined
   /** An early registration is undecided until the registrar has found the name free. The next one continues from it. */

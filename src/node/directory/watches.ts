@@ -40,12 +40,22 @@ export interface MonitorControl {
   foundAsleep?: (name: string) => void
 }
 
+/** The changes of a name that a watcher has yet to report. */
+interface PendingChange {
+  slot: NameSlot
+  /** The claim that was reported last. */
+  readonly before: Held | undefined
+  /** The latest claim that has been replaced, which describes the process once it sleeps or has been deleted. */
+  last: Held | undefined
+}
+
 interface Watcher {
   readonly target: WatchedNames
   /** Monitors also react to changes of the membership. */
   readonly isMonitor: boolean
-  /** The slots whose changes haven't been reported to the watcher yet, each with the claim that was reported last. */
-  readonly pending: Map<NameSlot, Held | undefined>
+  readonly pending: Map<string, PendingChange>
+  /** Whether this node has been out of its cluster since the last `Present`, and may have missed changes of sleeping processes. */
+  hasMissedChanges: boolean
   /**
    * The own name of a monitored process, until that process is deleted. A monitor needs it because the deletion of a
    * sleeping process isn't visible under its aliases.
@@ -64,6 +74,8 @@ interface SwormWatchers {
 interface Subscription<A> {
   readonly first: A
   readonly next: () => ReadonlyArray<A>
+  /** Reads the current state again, after the watcher has missed changes. */
+  readonly refresh?: Effect.Effect<A>
 }
 
 /** Turns changes of the registry into the event streams of `watch` and `monitor`. */
@@ -72,6 +84,7 @@ export class Watches {
   readonly #watchers = new Map<string, SwormWatchers>()
   /** The last claims of watched processes that have recently gone to sleep, by sworm and name. */
   readonly #sleepingClaims = new Map<string, OrderedMap<string, Held>>()
+  #isOutOfCluster = false
 
   constructor(names: NameIndex) {
     this.#index = names
@@ -83,8 +96,9 @@ export class Watches {
     const before = this.#takeClaimOfDeletedSleeper(slot) ?? last
     for (const watcher of watchers.index.of(slot.name, [...aliasesIn(before), ...aliasesIn(slot.top)])) {
       if (!watcher.isMonitor && before !== undefined && this.#isAsleep(slot)) this.#retainSleepingClaim(slot, before)
-      const isDeletedWhileAsleep = before?.claim.mode === "released" && watcher.pending.get(slot) === undefined
-      if (isDeletedWhileAsleep || !watcher.pending.has(slot)) watcher.pending.set(slot, before)
+      const change = watcher.pending.getOrInsert(slot.name, { slot, before, last: before })
+      change.slot = slot
+      change.last = before ?? change.last
       watchers.behind.add(watcher)
       watcher.resume?.()
     }
@@ -113,7 +127,7 @@ export class Watches {
   isPending(slot: NameSlot): boolean {
     const behind = this.#watchers.get(slot.sworm)?.behind
     for (const watcher of behind ?? []) {
-      if (watcher.pending.has(slot)) return true
+      if (watcher.pending.has(slot.name)) return true
       if (watcher.pending.size === 0) behind!.delete(watcher)
     }
     return false
@@ -134,8 +148,32 @@ export class Watches {
     }
   }
 
+  /** Called when the other nodes have gone on without this node. */
+  fellBehind(): void {
+    this.#isOutOfCluster = true
+  }
+
+  /** The registry has no trace of a process that has changed and fallen asleep meanwhile, so the watches repeat `Present`. */
+  caughtUp(): void {
+    if (!this.#isOutOfCluster) return
+    this.#isOutOfCluster = false
+    for (const [sworm, { all }] of this.#watchers) {
+      for (const watcher of this.#index.isStored(sworm) ? all : []) {
+        watcher.hasMissedChanges = true
+        watcher.resume?.()
+      }
+    }
+  }
+
   #subscribe(sworm: string, target: WatchedNames, isMonitor: boolean): Watcher {
-    const watcher: Watcher = { target, isMonitor, pending: new Map(), processName: undefined, resume: undefined }
+    const watcher: Watcher = {
+      target,
+      isMonitor,
+      pending: new Map(),
+      hasMissedChanges: false,
+      processName: undefined,
+      resume: undefined
+    }
     const { all, index } = this.#watchers.getOrInsertComputed(sworm, () => ({
       all: new Set(),
       index: new WatcherIndex(),
@@ -181,10 +219,14 @@ export class Watches {
         Effect.sync(() => this.#subscribe(sworm, target, isMonitor)),
         (watcher) => Effect.sync(() => this.#unsubscribe(sworm, watcher))
       )
-      const { first, next } = yield* begin(watcher)
+      const { first, next, refresh } = yield* begin(watcher)
       const nextEvents = Effect.callback<ReadonlyArray<A>>((resume) => {
         const events = next()
         if (events.length > 0) return resume(Effect.succeed(events))
+        if (watcher.hasMissedChanges && refresh !== undefined) {
+          watcher.hasMissedChanges = false
+          return resume(Effect.map(refresh, (event) => [event]))
+        }
         watcher.resume = () => {
           watcher.resume = undefined
           // The events are computed in a microtask, so that simultaneous changes are reported as one.
@@ -200,15 +242,23 @@ export class Watches {
     const target = watched === "everything" ? { prefix: "" } : watched
     return this.#eventStream<WatchEvent>(sworm, target, false, (watcher) => {
       const next = (): ReadonlyArray<WatchEvent> => {
-        const changes = [...watcher.pending].filter(([slot]) => !this.#mayHaveBeenDeleted(slot))
-        for (const [slot] of changes) watcher.pending.delete(slot)
-        return changes.flatMap(([slot, before]) => this.#isAsleep(slot) ? [] : changeOf(slot, before))
+        const changes = [...watcher.pending.values()].filter(({ slot }) => !this.#mayHaveBeenDeleted(slot))
+        for (const { slot } of changes) watcher.pending.delete(slot.name)
+        return changes.flatMap((change) => this.#eventsOf(change))
       }
-      return Effect.map(
-        this.#presentEntries(sworm, watcher),
-        (entries) => ({ first: { _tag: "Present", entries }, next })
+      const present = Effect.map(
+        Effect.suspend(() => this.#presentEntries(sworm, watcher)),
+        (entries): WatchEvent => ({ _tag: "Present", entries })
       )
+      return Effect.map(present, (first) => ({ first, next, refresh: present }))
     })
+  }
+
+  #eventsOf({ before, last, slot }: PendingChange): ReadonlyArray<WatchEvent> {
+    if (this.#isAsleep(slot)) return last === undefined ? [] : changeOf(slot, before, last)
+    // The reader may know a durable name from `select`, so its deletion is reported even if its registration wasn't.
+    const isDurableDeletion = slot.first === undefined && this.#index.isStored(slot.sworm)
+    return changeOf(slot, before ?? (isDurableDeletion ? last : undefined), slot.top)
   }
 
   /** Reads the watched entries. The changes during a long read are included, so the result is the state at its end. */
@@ -227,8 +277,11 @@ export class Watches {
         [this.#index.readSlot(sworm, target.name), ...this.#index.allWithAlias(sworm, target.name)].forEach(read)
       )
     return Effect.map(readAll, () => {
-      for (const slot of pending.keys()) read(slot)
-      pending.clear()
+      for (const { slot } of pending.values()) {
+        read(slot)
+        // A durable process that is absent from the result may sleep, so its change still needs an event.
+        if (slot.top !== undefined || !this.#index.isStored(sworm)) pending.delete(slot.name)
+      }
       return [...entries.values()]
     })
   }
@@ -392,8 +445,7 @@ const transitions = (last: MonitorState, current: MonitorState): ReadonlyArray<M
 
 const aliasesIn = (held: Held | undefined): ReadonlyArray<string> => held?.claim.extras?.aliases ?? []
 
-const changeOf = (slot: NameSlot, before: Held | undefined): ReadonlyArray<WatchEvent> => {
-  const { top } = slot
+const changeOf = (slot: NameSlot, before: Held | undefined, top: Held | undefined): ReadonlyArray<WatchEvent> => {
   if (top === undefined) {
     if (before === undefined) return []
     const { claims, endReason = "Unregistered" } = slot.view

@@ -13,6 +13,7 @@ it.effect("the first start doesn't count against the timeout, but later starts d
     const timeouts: Array<unknown> = []
     const call = callWithEnsure(
       stub({ name: "p", timeoutMs: 1000, start: Effect.as(Effect.sleep(5000), true) }),
+      false,
       ({ timeoutMs }) => {
         timeouts.push(timeoutMs)
         return stopped
@@ -30,6 +31,8 @@ it.effect("the first start doesn't count against the timeout, but later starts d
 
 it.effect("the caller gets the error of a failed start", () =>
   Effect.gen(function* () {
-    const call = callWithEnsure(stub({ timeoutMs: 1000, start: Effect.fail("init failed") }), () => stopped, () => 0)
+    const call = callWithEnsure(stub({ timeoutMs: 1000, start: Effect.fail("init failed") }), false, () =>
+      stopped, () =>
+      0)
     expect(yield* Effect.flip(call)).toEqual("init failed")
   }))

@@ -32,10 +32,11 @@ it("a record whose lost owner has committed nothing is freed, and its process sl
 
 describe("a failed first init frees the name", () => {
   it.each([1, 2, 3, 4])("after an outage of the database that outlasts the leases (seed %i)", async (seed) => {
-    const { add, cluster, hooks, record, starts } = await openLamps("strict", IDS, { seed })
+    const { cluster, hooks, record, starts } = await openLamps("strict", IDS, { seed })
     const { stores } = cluster.world
     hooks.start = () => Effect.andThen(Effect.sync(() => stores.change({ away: "refusing" })), Effect.die("no power"))
-    assert.strictEqual(failureOf(await cluster.ended(add("b"))), "StartFailed")
+    const registered = await cluster.ask("b", (lamps) => lamps.register(NAME, Lamp, { start: 0 }))
+    assert.strictEqual(failureOf(registered), "Unavailable")
     await cluster.pass(15_000 + seed * 370)
     stores.heal()
     await cluster.pass(30_000)

@@ -89,12 +89,13 @@ describe.each(backends)("on the %s backend", (backend) => {
   })
 
   it("a failed init frees the name once the store is back, and nothing wakes the process meanwhile", async () => {
-    const { add, cluster, hooks, record, starts } = await openLamps(backend)
+    const { cluster, hooks, record, starts } = await openLamps(backend)
     const { stores } = cluster.world
     const loseStore = () =>
       (["names", "snapshots"] as const).map((store) => stores.change({ away: "refusing" }, { store, node: "b" }))
     hooks.start = () => Effect.andThen(Effect.sync(loseStore), Effect.die("no power"))
-    assert.strictEqual(failureOf(await cluster.ended(add("b"))), "StartFailed")
+    const registered = await cluster.ask("b", (lamps) => lamps.register(NAME, Lamp, { start: 0 }))
+    assert.match(String(registered), /Unavailable.*no power.*the name may not be free/s)
     const call = cluster.begin("a", (lamps) => lamps.client(Lamp, NAME).Add())
     await cluster.pass(3000)
     stores.heal()
