@@ -11,7 +11,7 @@
 import { Effect, Exit, Ref } from "effect"
 import type { DedupPruner } from "../kinds/dedupPruner.ts"
 import { isUndecodable, type RestoredState } from "../kinds/restoredState.ts"
-import type { StartAttempt, StartCommand, StartSteps } from "../kinds/startCommand.ts"
+import { NameNotFreed, type StartAttempt, type StartCommand, type StartSteps } from "../kinds/startCommand.ts"
 import type { Registration } from "../messaging/requests/messages/registration.ts"
 import { indexesOf, whyUnindexable } from "../model/hosted/declaredIndexes.ts"
 import type { RowBase } from "../model/rows/rowCursor.ts"
@@ -138,7 +138,12 @@ export class DurableStarts {
     const freed = Effect.catchTag(ended, "StartFailed", (error) =>
       Effect.matchEffect(unstarted.settle(sworm, name), {
         onFailure: (why) =>
-          unavailable(command, `its init has failed (${error.detail}), and the name may not be free: ${why}`),
+          Exit.fail(
+            new NameNotFreed({
+              operation: `register "${name}"`,
+              detail: `its init has failed (${error.detail}), and the name may not be free: ${why}`
+            })
+          ),
         onSuccess: () => Exit.fail(error)
       }))
     return command.claimMayWait === true ? freed : steps.awaitAcceptance(freed)

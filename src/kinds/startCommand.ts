@@ -6,7 +6,7 @@ import { type RETRY, tryAgain } from "../node/retries.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Claim } from "../protocol/rules/claims.ts"
 import type { RegistrationId } from "../protocol/rules/ids.ts"
-import { NameTaken, type RegisterError } from "../SwormError.ts"
+import { NameTaken, type RegisterError, Unavailable } from "../SwormError.ts"
 import type { RestoredState } from "./restoredState.ts"
 
 /** The request to start a process or to register an adopted name, from the name's registrar. */
@@ -53,3 +53,6 @@ export interface StartSteps {
   /** Waits until the claim of a process that has just started counts. Returns `RETRY` if the claim is rejected. */
   readonly awaitAcceptance: (started: StartAttempt) => StartAttempt
 }
+
+/** The first `init` has failed, but the store may still have the registration. Unlike other outages, this one ends a call. */
+export class NameNotFreed extends Unavailable {}

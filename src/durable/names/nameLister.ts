@@ -28,6 +28,11 @@ const MAX_PAGE_SIZE = 200
 /** The retry schedule for one page of a group's members. */
 const RETRY_SCHEDULE = Schedule.spaced("500 millis")
 const RETRY_FOR_MS = 30_000
+/**
+ * How long a list waits for the owner of a name that has no claim yet. The name of a silent owner is listed, as it may stay
+ * registered. The limit is well below that of a client's request for the page.
+ */
+const CONFIRMATION_TIMEOUT_MS = 1000
 
 /** A part of a list, which may be empty. The next part begins after `last`, which is `undefined` at the end. */
 interface ListPart {
@@ -272,7 +277,12 @@ export class NameLister {
       }
     }
     const confirm = (name: string): Effect.Effect<unknown, string> =>
-      Effect.map(this.#lookups.find(sworm, name), (found) => found?.name === name || listed.delete(name))
+      this.#lookups.find(sworm, name).pipe(
+        Effect.map((found) => {
+          if (found?.name !== name) listed.delete(name)
+        }),
+        Effect.timeoutOption(CONFIRMATION_TIMEOUT_MS)
+      )
     return Effect.map(Effect.forEach(unconfirmed, confirm, { concurrency: "unbounded" }), () => [...listed.values()])
   }
 

@@ -135,8 +135,8 @@ export class StoreSections implements Contract {
     const change: StoreChange = {
       requests: key.startsWith("n") ? this.#requestsOf(key, value as NameEntry | undefined) : [],
       writes: [entry, ...moveStateDeletions, { put: layout.version(own), value: encodeVersion(version) }],
-      // A tombstone doesn't describe its process, so watches on other nodes need the announcement before it.
-      isWanted: () => this.#isLatest(key, version) || (isUnannounced && mode === "live" && this.#isDeleted(key)),
+      isWanted: () =>
+        this.#isLatest(key, version) || (isUnannounced && this.#describesDeletion(key, value as NameEntry | undefined)),
       onDone: (_, deleted) => {
         const isFirst = mode === "live" && !this.#hasUnreleasedClaim(key)
         if (key.startsWith("n")) {
@@ -218,9 +218,14 @@ export class StoreSections implements Contract {
     this.#namesWithMoveState.add(key)
   }
 
-  #isDeleted(key: string): boolean {
-    const entry = this.replica.get(this.replica.own, key) as NameEntry | undefined
-    return entry?.tombstone !== undefined && entry.claim === undefined
+  /**
+   * Whether an announcement must be sent although a tombstone has replaced it. A tombstone doesn't describe its process, so
+   * watches on other nodes need one claim before it. The tombstone would not free the aliases of that claim.
+   */
+  #describesDeletion(key: string, announced: NameEntry | undefined): boolean {
+    const latest = this.replica.get(this.replica.own, key) as NameEntry | undefined
+    return latest?.tombstone !== undefined && latest.claim === undefined && !this.hasAcceptedClaim(key) &&
+      announced?.claim?.mode === "live" && extrasOf(announced.claim).aliases.length === 0
   }
 
   #isPrepared(key: string): boolean {

@@ -45,6 +45,7 @@ export interface SessionParts {
   /** Called when this node gains or loses the right to run processes. */
   readonly onChange: () => void
   readonly onCaughtUp: () => void
+  readonly onReloaded: () => void
   /** Called when a node that has already joined loses its lease or gets a new one. */
   readonly onLease: (isHeld: boolean) => void
 }
@@ -207,6 +208,7 @@ export class StoreSession {
       sections.synced = true
       if (!members.self().synced) members.announce({ synced: true })
       onCaughtUp()
+      this.#parts.onReloaded()
       onChange()
       this.#setLeaseHeld(true)
       this.#parts.eviction.examineMembers()
@@ -300,7 +302,10 @@ export class StoreSession {
       }),
       { disableYield: true }
     )
-    const reloadStore = Effect.map(Effect.andThen(verify, listAll(store, layout.watched)), (all) => mirror.reset(all))
+    const reloadStore = Effect.map(Effect.andThen(verify, listAll(store, layout.watched)), (all) => {
+      mirror.reset(all)
+      this.#parts.onReloaded()
+    })
     for (let failures = 0;; yield* backOff(failures++)) {
       onError(yield* Effect.flip(failures === 0 ? followChanges : Effect.andThen(reloadStore, followChanges)))
     }

@@ -1,9 +1,10 @@
 /**
  * Implements watches and monitors. A watcher receives the current state and then every change, without a gap. It
- * buffers at most one change per name, so a slow reader misses intermediate steps, but never the final state.
+ * buffers at most one change per name, so a slow reader misses intermediate steps, but never the final state. Sleeping
+ * processes leave no trace in the registry, so a watch of a durable sworm starts over if this node has missed changes.
  */
 import { Effect, Equal, Stream } from "effect"
-import type { Held } from "../../protocol/rules/claims.ts"
+import type { EndReason, Held } from "../../protocol/rules/claims.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import {
   claimId,
@@ -45,8 +46,10 @@ interface PendingChange {
   slot: NameSlot
   /** The claim that was reported last. */
   readonly before: Held | undefined
-  /** The latest claim that has been replaced, which describes the process once it sleeps or has been deleted. */
+  /** The latest claim, which still describes the process once it sleeps or has been deleted. */
   last: Held | undefined
+  /** Why the process was deleted. Without its tombstone, which may be collected first, the process would seem to sleep. */
+  endReason: EndReason | undefined
 }
 
 interface Watcher {
@@ -54,7 +57,7 @@ interface Watcher {
   /** Monitors also react to changes of the membership. */
   readonly isMonitor: boolean
   readonly pending: Map<string, PendingChange>
-  /** Whether this node has been out of its cluster since the last `Present`, and may have missed changes of sleeping processes. */
+  /** Whether this node may have missed changes of sleeping processes since the last `Present`. */
   hasMissedChanges: boolean
   /**
    * The own name of a monitored process, until that process is deleted. A monitor needs it because the deletion of a
@@ -84,7 +87,7 @@ export class Watches {
   readonly #watchers = new Map<string, SwormWatchers>()
   /** The last claims of watched processes that have recently gone to sleep, by sworm and name. */
   readonly #sleepingClaims = new Map<string, OrderedMap<string, Held>>()
-  #isOutOfCluster = false
+  #isBehind = false
 
   constructor(names: NameIndex) {
     this.#index = names
@@ -96,9 +99,10 @@ export class Watches {
     const before = this.#takeClaimOfDeletedSleeper(slot) ?? last
     for (const watcher of watchers.index.of(slot.name, [...aliasesIn(before), ...aliasesIn(slot.top)])) {
       if (!watcher.isMonitor && before !== undefined && this.#isAsleep(slot)) this.#retainSleepingClaim(slot, before)
-      const change = watcher.pending.getOrInsert(slot.name, { slot, before, last: before })
+      const change = watcher.pending.getOrInsert(slot.name, { slot, before, last: before, endReason: undefined })
       change.slot = slot
-      change.last = before ?? change.last
+      change.last = slot.top ?? before ?? change.last
+      change.endReason = slot.first === undefined ? slot.view.endReason ?? change.endReason : undefined
       watchers.behind.add(watcher)
       watcher.resume?.()
     }
@@ -148,15 +152,18 @@ export class Watches {
     }
   }
 
-  /** Called when the other nodes have gone on without this node. */
+  /** Called when the other nodes have gone on without this node. The watches start over once it has caught up. */
   fellBehind(): void {
-    this.#isOutOfCluster = true
+    this.#isBehind = true
   }
 
-  /** The registry has no trace of a process that has changed and fallen asleep meanwhile, so the watches repeat `Present`. */
   caughtUp(): void {
-    if (!this.#isOutOfCluster) return
-    this.#isOutOfCluster = false
+    if (this.#isBehind) this.startOver()
+  }
+
+  /** Makes the watches of durable sworms repeat `Present`. */
+  startOver(): void {
+    this.#isBehind = false
     for (const [sworm, { all }] of this.#watchers) {
       for (const watcher of this.#index.isStored(sworm) ? all : []) {
         watcher.hasMissedChanges = true
@@ -222,11 +229,11 @@ export class Watches {
       const { first, next, refresh } = yield* begin(watcher)
       const nextEvents = Effect.callback<ReadonlyArray<A>>((resume) => {
         const events = next()
-        if (events.length > 0) return resume(Effect.succeed(events))
         if (watcher.hasMissedChanges && refresh !== undefined) {
           watcher.hasMissedChanges = false
-          return resume(Effect.map(refresh, (event) => [event]))
+          return resume(Effect.map(refresh, (event) => [...events, event]))
         }
+        if (events.length > 0) return resume(Effect.succeed(events))
         watcher.resume = () => {
           watcher.resume = undefined
           // The events are computed in a microtask, so that simultaneous changes are reported as one.
@@ -254,11 +261,14 @@ export class Watches {
     })
   }
 
-  #eventsOf({ before, last, slot }: PendingChange): ReadonlyArray<WatchEvent> {
-    if (this.#isAsleep(slot)) return last === undefined ? [] : changeOf(slot, before, last)
+  #eventsOf({ before, endReason, last, slot }: PendingChange): ReadonlyArray<WatchEvent> {
+    if (endReason === undefined || !this.#index.isStored(slot.sworm)) {
+      return changeOf(slot, before, this.#isAsleep(slot) ? last : slot.top)
+    }
     // The reader may know a durable name from `select`, so its deletion is reported even if its registration wasn't.
-    const isDurableDeletion = slot.first === undefined && this.#index.isStored(slot.sworm)
-    return changeOf(slot, before ?? (isDurableDeletion ? last : undefined), slot.top)
+    return last === undefined
+      ? []
+      : [{ _tag: "Unregistered", before: entryOf(slot, before ?? last), reason: endReason }]
   }
 
   /** Reads the watched entries. The changes during a long read are included, so the result is the state at its end. */

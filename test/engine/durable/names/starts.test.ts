@@ -1,6 +1,7 @@
 // One statement acquires a durable name and stores its life, and the next commits the first turn.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Option } from "effect"
+import { QUICK_REQUEST_TIMEOUT_MS } from "../../../../src/node/retries.ts"
 import { encodeDurableName } from "../../../../src/protocol/rules/durableNames.ts"
 import { failureOf } from "../../engineCluster.ts"
 import { backends, Lamp, NAME, openLamps, TRIP_MS } from "./lamps.ts"
@@ -68,6 +69,17 @@ describe.each(backends)("on the %s backend", (backend) => {
     assert.deepStrictEqual(await listed("a"), [NAME])
   })
 
+  it("a list waits only briefly for the silent owner of a new name, and includes the name", async () => {
+    const { add, cluster, hooks, listed } = await openLamps(backend, ["a", "b", "c"])
+    hooks.start = () => Effect.never
+    add("b")
+    await cluster.pass(10 * TRIP_MS)
+    cluster.world.hold("b", true)
+    const sinceMs = cluster.nowMs
+    assert.deepStrictEqual(await listed("a"), [NAME])
+    assert.isBelow(cluster.nowMs - sinceMs, QUICK_REQUEST_TIMEOUT_MS)
+  })
+
   it("a name is listed on every node as soon as its first call has returned", async () => {
     const { added, listed, withholdClaims } = await openLamps(backend)
     withholdClaims("b")
@@ -89,13 +101,12 @@ describe.each(backends)("on the %s backend", (backend) => {
   })
 
   it("a failed init frees the name once the store is back, and nothing wakes the process meanwhile", async () => {
-    const { cluster, hooks, record, starts } = await openLamps(backend)
+    const { add, cluster, hooks, record, starts } = await openLamps(backend)
     const { stores } = cluster.world
     const loseStore = () =>
       (["names", "snapshots"] as const).map((store) => stores.change({ away: "refusing" }, { store, node: "b" }))
     hooks.start = () => Effect.andThen(Effect.sync(loseStore), Effect.die("no power"))
-    const registered = await cluster.ask("b", (lamps) => lamps.register(NAME, Lamp, { start: 0 }))
-    assert.match(String(registered), /Unavailable.*no power.*the name may not be free/s)
+    assert.match(String(await cluster.ended(add("b"))), /Unavailable.*no power.*the name may not be free/s)
     const call = cluster.begin("a", (lamps) => lamps.client(Lamp, NAME).Add())
     await cluster.pass(3000)
     stores.heal()

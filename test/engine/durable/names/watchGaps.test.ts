@@ -1,20 +1,22 @@
 // A watch of a durable sworm misses no change, although claims follow their starts, and sleepers leave the registry.
 import { describe, expect, it } from "@effect/vitest"
-import { Effect, Stream } from "effect"
+import { Clock, Effect, Stream } from "effect"
 import { TestCluster } from "@sworm/sworm/testing"
 import { Item, Items, ItemsLive } from "./items.ts"
 
 const NAME = "x@b"
 
-/** Returns the growing list of the events for `NAME`. The reader needs `readingMs` for each event. */
-const watchOn = Effect.fnUntraced(function* (cluster: TestCluster.Cluster<Items>, node: string, readingMs = 0) {
-  const events: Array<string> = []
-  const read = ({ _tag }: { readonly _tag: string }) =>
-    Effect.andThen(Effect.sync(() => events.push(_tag)), Effect.sleep(readingMs))
-  yield* Effect.forkScoped(cluster.on(node, Items.use((items) => Stream.runForEach(items.watch({ name: NAME }), read))))
-  yield* cluster.advance(100)
-  return events
-})
+/** Returns the growing list of the events for a name. The reader needs `readingMs` for each event. */
+const watchOn = Effect.fnUntraced(
+  function* (cluster: TestCluster.Cluster<Items>, node: string, readingMs = 0, name = NAME) {
+    const events: Array<string> = []
+    const read = ({ _tag }: { readonly _tag: string }) =>
+      Effect.andThen(Effect.sync(() => events.push(_tag)), Effect.sleep(readingMs))
+    yield* Effect.forkScoped(cluster.on(node, Items.use((items) => Stream.runForEach(items.watch({ name }), read))))
+    yield* cluster.advance(100)
+    return events
+  }
+)
 
 describe.each(["postgres", "gossip"] as const)("a watch on %s", (backend) => {
   it.each([0, 5000])(
@@ -38,6 +40,37 @@ describe.each(["postgres", "gossip"] as const)("a watch on %s", (backend) => {
       )
       yield* Effect.all([addAndSleep, addAndSleep, cluster.advance("1 minute")])
       expect(events).toEqual(["Present", "Registered"])
+    }))
+
+  it("reports a deletion to a reader that is slower than the collection of the tombstone", () =>
+    TestCluster.run(ItemsLive, { backend }, function* (cluster) {
+      const events = yield* watchOn(cluster, "c", 12 * 60_000)
+      const items = cluster.client(Items, "b")
+      yield* Effect.all([items.register(NAME, Item, {}), cluster.advance(200), items.unregister(NAME)])
+      yield* cluster.advance("13 minutes")
+      expect(events).toEqual(["Present", "Unregistered"])
+    }))
+
+  it("reports no removed alias of a process that has fallen asleep", () =>
+    TestCluster.run(ItemsLive, { backend }, function* (cluster) {
+      const items = cluster.client(Items, "b")
+      const events = yield* watchOn(cluster, "c", 20_000, "alias")
+      yield* Effect.all([items.register(NAME, Item, {}), cluster.advance(200), items.alias("alias", NAME)])
+      yield* Effect.andThen(cluster.advance(200), items.unregister("alias"))
+      yield* cluster.advance("30 seconds")
+      expect(events).toEqual(["Present"])
+    }))
+
+  it("starts over for a reader that is never idle", () =>
+    TestCluster.run(ItemsLive, { backend }, function* (cluster) {
+      const items = cluster.client(Items, "b")
+      yield* items.register(NAME, Item, {})
+      const events = yield* watchOn(cluster, "c", 1000)
+      yield* Effect.all([cluster.partition(["c"], ["database", "a", "b"]), cluster.advance("30 seconds")])
+      const change = Effect.flatMap(Clock.currentTimeMillis, (nowMs) => items.setMetadata(NAME, nowMs))
+      yield* Effect.forkScoped(Effect.forever(Effect.andThen(Effect.ignore(change), Effect.sleep(100))))
+      yield* Effect.all([cluster.heal, cluster.advance("30 seconds")])
+      expect(events.filter((tag) => tag === "Present")).toHaveLength(2)
     }))
 
   it("starts over after its node has been cut off, and only then", () =>
