@@ -229,13 +229,15 @@ export const makeHandOffAll = (
     const obstacles = new Map<string, { readonly why: string }>([...unmovable].map(([{ key }, why]) => [key, { why }]))
     for (const process of unmovedProcesses) if (declinedMove.has(process)) obstacles.set(process.key, DECLINED)
     const willingProcesses = unmovedProcesses.filter((process) => !declinedMove.has(process))
-    const undecodableProcesses = willingProcesses.filter((process) =>
-      rejectedOffers.permanentReason(process) !== undefined
+    // A process that other nodes have refused may be without an instance for long, so its replicas alone are too few.
+    const refusedProcesses = willingProcesses.filter((process) =>
+      rejectedOffers.permanentReason(process) !== undefined ||
+      (process.snapshots !== undefined && rejectedOffers.wasRefused(process))
     )
     yield* isLastNode
       ? warnOfUnencodableState(core, willingProcesses)
-      : withinBudget(() => "replicas to take the states that no other node can decode", () =>
-        Effect.forEach(undecodableProcesses, entrust, { concurrency: CONCURRENT_ENTRUSTS, discard: true }))
+      : withinBudget(() => "replicas to take the states that no other node can start", () =>
+        Effect.forEach(refusedProcesses, entrust, { concurrency: CONCURRENT_ENTRUSTS, discard: true }))
     // Replicas don't count as a backup, since one may have died unnoticed. An encoded copy of each state could exhaust a
     // full heap.
     const shouldPark = (process: LocalProcess): boolean =>

@@ -44,6 +44,9 @@ export class RejectedOffers {
    */
   readonly #acquireFailures = new WeakMap<LocalProcess, ReadonlyArray<SectionId>>()
 
+  /** The processes that some node has rejected, even if that node has been asked again since. */
+  readonly #refused = new WeakSet<LocalProcess>()
+
   constructor(core: Core) {
     this.#core = core
   }
@@ -57,7 +60,7 @@ export class RejectedOffers {
     const isPermanent = PERMANENT_REASONS.includes(reason)
     if (!isPermanent && !TEMPORARY_REASONS.includes(reason)) return
     this.#rejections.getOrInsertComputed(process, () => new Map()).set(by, { isPermanent, detail })
-    if (reason !== "Unreachable") return
+    if (reason !== "Unreachable") return void this.#refused.add(process)
     for (const section of this.#unresponsiveUntil.keys()) {
       if (!this.#isUnresponsive(section)) this.#unresponsiveUntil.delete(section)
     }
@@ -93,6 +96,10 @@ export class RejectedOffers {
   rejectingMembers(process: LocalProcess): ReadonlyArray<string> {
     const rejections = this.#rejections.get(process)
     return rejections === undefined ? NO_MEMBERS : this.#memberIds((section) => rejections.has(section))
+  }
+
+  wasRefused(process: LocalProcess): boolean {
+    return this.#refused.has(process)
   }
 
   /** Returns the reason for a permanent rejection, if any member has given such a reason. */

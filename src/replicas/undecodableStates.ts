@@ -1,5 +1,5 @@
 /**
- * Saves the states that no other node can decode. When their node leaves, it replicates them to other nodes in encoded
+ * Saves the states that no other node can decode, or start a process from. When their node leaves, it replicates them to other nodes in encoded
  * form. The node that takes over the name resumes from such a state, or waits for a node that can decode it (rule R4 in
  * protocol.md).
  */
@@ -36,7 +36,8 @@ export const replicateFinalState = (core: Core, sender: SnapshotSender, process:
     const hash = hash32(name)
     const otherHosts = core.hosts.of(sworm).filter(({ id }) => id !== node.id)
       .sort((a, b) => score(hash, b.hash) - score(hash, a.hash))
-    const replicaCount = Math.max(1, snapshots?.plan.replicas ?? 1)
+    // One more copy replaces this node's own, so that the state survives as many crashes as before.
+    const replicaCount = 1 + (snapshots?.plan.replicas ?? 0)
     const nodes: Array<string> = []
     for (const { section } of otherHosts) {
       if (nodes.length < replicaCount && (yield* replicateTo(section, snapshot))) nodes.push(section)

@@ -1,0 +1,48 @@
+// A state in memory that no remaining node can start survives a kill, as it did before the deploy.
+import { expect, it } from "@effect/vitest"
+import { Effect, Layer, Ref, Schema } from "effect"
+import { Rpc } from "effect/rpc"
+import { Process, Sworm } from "@sworm/sworm"
+import { TestCluster } from "@sworm/sworm/testing"
+
+const Locker = Process.make("Locker", { state: Schema.Int, protocol: [Rpc.make("Add", { success: Schema.Int })] })
+class Lockers extends Sworm.Service<Lockers>()("Lockers", { processes: [Locker] }) {}
+const programWith = (init: Effect.Effect<number>) =>
+  Layer.provide(
+    Lockers.layer,
+    Lockers.toLayer(Locker, {
+      init: () => init,
+      handlers: { Add: (_, { state }) => Ref.updateAndGet(state, (n) => n + 1) }
+    })
+  )
+
+const TextLocker = Process.make("Locker", {
+  state: Schema.String,
+  protocol: [Rpc.make("Add", { success: Schema.Int })]
+})
+class TextLockers extends Sworm.Service<TextLockers>()("Lockers", { processes: [TextLocker] }) {}
+const badPrograms = {
+  "can't decode the state": Layer.provide(
+    TextLockers.layer,
+    TextLockers.toLayer(TextLocker, { init: () => Effect.succeed(""), handlers: { Add: () => Effect.succeed(0) } })
+  ),
+  "fails in init": programWith(Effect.die("no power"))
+}
+
+const good = programWith(Effect.succeed(0))
+const names = Array.from({ length: 9 }, (_, at) => `locker-${at}`)
+
+it.each(Object.entries(badPrograms))(
+  "a kill right after the deploy of a program that %s loses no state",
+  (_, bad) =>
+    TestCluster.run(good, { timeLimit: "5 minutes" }, function* (cluster) {
+      const addToAll = Effect.forEach(names, (name) => cluster.client(Lockers).ensure(Locker, name, {}).Add())
+      yield* addToAll
+      for (const node of "abc") {
+        yield* Effect.all([cluster.stop(node), cluster.add(`${node}2`, { program: bad }), cluster.advance("3 seconds")])
+      }
+      yield* Effect.all([cluster.kill("a2"), cluster.advance("20 seconds")])
+      yield* Effect.all([cluster.add("d", { program: good }), cluster.stop("b2"), cluster.stop("c2")])
+      expect(yield* addToAll).toEqual(names.map(() => 2))
+    })
+)
