@@ -82,6 +82,15 @@ const tried = (shelf: Client) =>
   })
 
 describe("messages within a node", () => {
+  itVirtual(
+    'respond with nothing if their response is void, in the "direct" mode',
+    () =>
+      Effect.scoped(Effect.gen(function* () {
+        const { a } = yield* startCluster(shelves(), ["a"], { a: { localMessages: "direct" } })
+        assert.isUndefined(yield* a.things.ensure(Shelf, "shelf@a", { items: [] }).Clear())
+      }))
+  )
+
   itVirtual('are changed or rejected by their schemas as they are between nodes, in the "encoded" mode', () => {
     const test = Effect.gen(function* () {
       const starting = startCluster(shelves(), ["a", "b"], { b: { localMessages: "encoded" } })
