@@ -165,6 +165,13 @@ describe("[U9] the differences between the settings of two nodes", () => {
     ],
     ["a missing field", [state(required)], [state(old)], true, /This node can't read what they write: "b" is missing/],
     [
+      "a renamed optional field, in the elements of an array that may be null",
+      [state(Schema.Struct({ items: Schema.NullOr(Schema.Array(more)) }))],
+      [state(Schema.Struct({ items: Schema.NullOr(Schema.Array(Schema.Struct({ a, c: withDefault }))) }))],
+      true,
+      /Only this node has "items\.\*\.b", and only they have "items\.\*\.c".*Schema\.encodeKeys/
+    ],
+    [
       "an additional message",
       [messages("Read")],
       [messages("Read", "Rename")],

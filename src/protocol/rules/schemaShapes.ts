@@ -224,3 +224,23 @@ const first = <A, B>(items: Iterable<A>, find: (item: A) => B | undefined): B | 
   }
   return undefined
 }
+
+/**
+ * Finds an object in which each shape has a field that the other lacks, as after a rename, and returns the paths of those two
+ * fields. The members of two unions are compared in order, and only if their number is the same.
+ */
+export const findReplacedField = (a: Shape, b: Shape, prefix = ""): readonly [string, string] | undefined => {
+  if (a.is === "union" && b.is === "union" && a.of.length === b.of.length) {
+    return a.of.values().map((member, at) => findReplacedField(member, b.of[at]!, prefix)).find(Boolean)
+  }
+  if (!("fields" in a) || !("fields" in b)) return undefined
+  const fieldOf = ({ fields }: Composite, wanted: string): Field | undefined =>
+    fields.find(({ name }) => name === wanted)
+  const onlyInA = a.fields.find(({ name }) => fieldOf(b, name) === undefined)
+  const onlyInB = b.fields.find(({ name }) => fieldOf(a, name) === undefined)
+  if (onlyInA !== undefined && onlyInB !== undefined) return [prefix + onlyInA.name, prefix + onlyInB.name]
+  const inFields = a.fields.values().map(({ name, shape }) =>
+    findReplacedField(shape, fieldOf(b, name)?.shape ?? unknown, `${prefix}${name}.`)
+  )
+  return inFields.find(Boolean) ?? findReplacedField(a.rest ?? unknown, b.rest ?? unknown, `${prefix}*.`)
+}

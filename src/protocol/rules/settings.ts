@@ -4,7 +4,15 @@
  */
 import { asArray, asText, asTexts } from "../wire/decoders.ts"
 import { hash64 } from "./hash.ts"
-import { decodeShape, encodeShape, hashOf, type Shape, showShape, whyUnreadable } from "./schemaShapes.ts"
+import {
+  decodeShape,
+  encodeShape,
+  findReplacedField,
+  hashOf,
+  type Shape,
+  showShape,
+  whyUnreadable
+} from "./schemaShapes.ts"
 
 /** The consequence of a setting that differs between two nodes, and the advice for the operator. */
 export interface DifferenceRule {
@@ -82,7 +90,8 @@ const schemaRules = {
   error: warningRule("Callers get Encoding instead of the error")
 } as const satisfies Readonly<Record<string, DifferenceRule>>
 
-const SCHEMA_ADVICE = "Give new fields a default, or make them optional"
+const RENAME_ADVICE = "rename a field with Schema.encodeKeys or with Versions"
+const SCHEMA_ADVICE = `Give new fields a default, or make them optional, but ${RENAME_ADVICE}`
 const tooLargeToCompareRule = harmlessRule(
   "The schemas are too large to tell whether each node can read what the other writes",
   "Make sure that new fields have a default, or are optional"
@@ -221,6 +230,13 @@ const shapeDifference = (
   const [here, there] = [showShape(mine, theirs), showShape(theirs, mine)]
   const localReadProblem = whyUnreadable(mine, theirs)
   const reason = localReadProblem ?? whyUnreadable(theirs, mine)
+  const renamed = option === "state" && reason === undefined ? findReplacedField(mine, theirs) : undefined
+  if (renamed !== undefined) {
+    const follows = `Only this node has "${renamed[0]}", and only they have "${
+      renamed[1]
+    }". A renamed field doesn't keep its value`
+    return { option, of, here, there, matters: true, follows, advice: `If that is one field, ${RENAME_ADVICE}` }
+  }
   if (reason === undefined) {
     return {
       option,
