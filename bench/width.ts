@@ -1,6 +1,7 @@
 /**
  * How the time of each operation depends on the number of names: `node bench/width.ts [memory|durable] [NAMES...]`. It prints
- * the median time of an operation on one node, and the longest time for which the operation has held the event loop.
+ * the median time of an operation on one node, and the longest time for which the operation has held the event loop,
+ * with and without the pauses of the garbage collector.
  */
 import { Handoff, Membership, Process, Sworm } from "@sworm/sworm"
 import * as Setup from "@sworm/sworm/setup"
@@ -10,7 +11,9 @@ import { execFile } from "node:child_process"
 import { mkdtempDisposableSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
+import { type PerformanceEntry, PerformanceObserver } from "node:perf_hooks"
 import process from "node:process"
+import { setImmediate } from "node:timers/promises"
 import { promisify } from "node:util"
 import { freePort } from "../test/cluster/proxy.ts"
 
@@ -36,18 +39,34 @@ const Live = Counters.layer.pipe(
   Layer.provideMerge(Layer.succeed(References.MinimumLogLevel)("Error"))
 )
 
-/** Runs an operation, and returns its duration and the longest time between two turns of the event loop. */
-const time = async (run: () => Promise<unknown>): Promise<readonly [tookMs: number, heldMs: number]> => {
-  const beganMs = performance.now()
-  let [turnMs, heldMs] = [beganMs, 0]
-  const noteTurn = (): void => {
-    heldMs = Math.max(heldMs, performance.now() - turnMs)
-    turnMs = performance.now()
-  }
-  const timer = setInterval(noteTurn, 1)
+interface Timing {
+  readonly tookMs: number
+  /** The longest time between two turns of the event loop. */
+  readonly heldMs: number
+  readonly heldWithoutGcMs: number
+}
+
+const time = async (run: () => Promise<unknown>): Promise<Timing> => {
+  const pauses: Array<PerformanceEntry> = []
+  const observer = new PerformanceObserver((list) => pauses.push(...list.getEntries()))
+  observer.observe({ type: "gc" })
+  const turns = [performance.now()]
+  const timer = setInterval(() => turns.push(performance.now()), 1)
   await run().finally(() => clearInterval(timer))
-  noteTurn()
-  return [turnMs - beganMs, heldMs]
+  turns.push(performance.now())
+  // The runtime reports a pause in a later turn.
+  await setImmediate()
+  pauses.push(...observer.takeRecords())
+  observer.disconnect()
+  const longestHold = (excluded: ReadonlyArray<PerformanceEntry>): number =>
+    Math.max(
+      ...turns.slice(1).map((endMs, at) =>
+        excluded
+          .filter(({ startTime }) => startTime >= turns[at]! && startTime < endMs)
+          .reduce((heldMs, { duration }) => heldMs - duration, endMs - turns[at]!)
+      )
+    )
+  return { tookMs: turns.at(-1)! - turns[0]!, heldMs: longestHold([]), heldWithoutGcMs: longestHold(pauses) }
 }
 
 const median = (numbers: ReadonlyArray<number>): number =>
@@ -65,11 +84,13 @@ for (const size of SIZES) {
       const work = make()
       return Effect.isEffect(work) ? node.run(work) : work
     }
-    const rounds: Array<readonly [number, number]> = []
+    const rounds: Array<Timing> = []
     for (let round = 0; round < roundCount; round++) rounds.push(await time(run))
     const row = table[what] ??= {}
-    row[`ms, ${size}`] = median(rounds.map(([tookMs]) => tookMs))
-    if (size === SIZES.at(-1)) row["held ms"] = median(rounds.map(([, heldMs]) => heldMs))
+    row[`ms, ${size}`] = median(rounds.map(({ tookMs }) => tookMs))
+    if (size !== SIZES.at(-1)) return
+    row["held ms"] = median(rounds.map(({ heldMs }) => heldMs))
+    row["without GC"] = median(rounds.map(({ heldWithoutGcMs }) => heldWithoutGcMs))
   }
   let turn = 0
   const nextName = (): string => names[turn++ % size]!
@@ -112,7 +133,7 @@ for (const size of SIZES) {
   await measure("members of the cluster", () => Membership.Membership.use(({ members }) => members))
   await measure("setLabels", () => Membership.Membership.use(({ setLabels }) => setLabels({ turn: `${turn++}` })))
   await measure("cordon and uncordon", () => Handoff.Handoff.use((all) => Effect.andThen(all.cordon(), all.uncordon())))
-  // Most of a command's time is the start of its program, so one round is enough.
+  // Most of a command's time is the start of its program, so one round is enough. Its fork holds this event loop too.
   for (const command of ["status", "doctor", "ls Counters", `find ${prefix}`, `explain ${prefix}`]) {
     const args = [COMMAND, ...command.split(" "), "--url", `http://${observe}`]
     await measure(`sworm ${command.split(" ")[0]}`, () => promisify(execFile)(process.execPath, args), 1)
