@@ -57,7 +57,10 @@ export const Chat = Room.from(
   Process.make("Chat", {
     state: Minutes,
     rememberKeys: RETENTION_MS,
-    protocol: [numbered("Say").middleware(Room.Connected), Rpc.make("Read", { success: Minutes })]
+    protocol: [
+      numbered("Say").middleware(Room.Connected).annotate(Process.KeyPerCaller, false),
+      Rpc.make("Read", { success: Minutes })
+    ]
   }),
   {
     join: Rpc.make("Join", { success: Tally }),
