@@ -14,21 +14,22 @@ interface Access {
   readonly listenAddress: Address | undefined
 }
 
-export const checkAccess: (options: WebSocketOptions) => Effect.Effect<Access, TransportError | InvalidInput> = Effect
-  .fnUntraced(function* (options) {
-    const secrets = secretsOf(options.secret)
-    if (secrets instanceof InvalidInput) return yield* secrets
-    const visitorKinds = resolveVisitorKinds(options.visitors ?? {}, secrets)
-    if (visitorKinds instanceof InvalidInput) return yield* visitorKinds
-    const isVisitor = options.visitor === true
-    if (isVisitor && typeof options.listen === "string") return yield* visitorListenError(options.listen)
-    const listenAddress = isVisitor || options.listen === false ? undefined : yield* checkListenAddress(
-      options.listen ?? variable("SWORM_LISTEN") ?? `127.0.0.1:${DEFAULT_PORT}`,
-      secrets,
-      options.tls
-    )
-    return { secrets, visitorKinds, isVisitor, listenAddress }
-  })
+type AccessCheck = (options: WebSocketOptions) => Effect.Effect<Access, TransportError | InvalidInput>
+
+export const checkAccess: AccessCheck = Effect.fnUntraced(function* (options) {
+  const secrets = secretsOf(options.secret)
+  if (secrets instanceof InvalidInput) return yield* secrets
+  const visitorKinds = resolveVisitorKinds(options.visitors ?? {}, secrets)
+  if (visitorKinds instanceof InvalidInput) return yield* visitorKinds
+  const isVisitor = options.visitor === true
+  if (isVisitor && typeof options.listen === "string") return yield* visitorListenError(options.listen)
+  const listenAddress = isVisitor || options.listen === false ? undefined : yield* checkListenAddress(
+    options.listen ?? variable("SWORM_LISTEN") ?? `127.0.0.1:${DEFAULT_PORT}`,
+    secrets,
+    options.tls
+  )
+  return { secrets, visitorKinds, isVisitor, listenAddress }
+})
 
 const visitorListenError = (address: string): TransportError =>
   new TransportError({

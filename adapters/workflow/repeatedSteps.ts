@@ -35,9 +35,9 @@ const isRerunOf = (first: Place, second: Place): boolean =>
 
 export const describeRepeat = (key: string): string => {
   const { kind, name } = stepOf(key)
-  return `it has reached the ${kind} "${name}" twice, and would reuse the first result. Give the later steps of a loop other ` +
-    "names, but keep the first name, since a renamed step runs again. Retry an activity with Activity.retry instead of " +
-    "Effect.retry"
+  return `it has reached the ${kind} "${name}" twice, and would reuse the first result. ` +
+    "Give the later steps of a loop other names, but keep the first name, since a renamed step runs again. " +
+    "Retry an activity with Activity.retry instead of Effect.retry"
 }
 
 /** The activities and clocks that one pass has reached. */

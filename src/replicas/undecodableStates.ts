@@ -1,7 +1,7 @@
 /**
- * Saves the states that no other node can decode, or start a process from. When their node leaves, it replicates them to other nodes in encoded
- * form. The node that takes over the name resumes from such a state, or waits for a node that can decode it (rule R4 in
- * protocol.md).
+ * Saves the states of processes that no other node can start, for example because it can't decode them. When their node
+ * leaves, it replicates them to other nodes in encoded form. The node that takes over the name resumes from such a state, or
+ * waits for a node that can (rule R4 in protocol.md).
  */
 import { Effect } from "effect"
 import type { Core } from "../node/core.ts"

@@ -232,9 +232,8 @@ const shapeDifference = (
   const reason = localReadProblem ?? whyUnreadable(theirs, mine)
   const renamed = option === "state" && reason === undefined ? findReplacedField(mine, theirs) : undefined
   if (renamed !== undefined) {
-    const follows = `Only this node has "${renamed[0]}", and only they have "${
-      renamed[1]
-    }". A renamed field doesn't keep its value`
+    const [own, other] = renamed
+    const follows = `Only this node has "${own}", and only they have "${other}". A renamed field doesn't keep its value`
     return { option, of, here, there, matters: true, follows, advice: `If that is one field, ${RENAME_ADVICE}` }
   }
   if (reason === undefined) {
