@@ -1,5 +1,5 @@
 /** Hands off all processes of a node that leaves, or of a sworm that it stops hosting. */
-import { Effect } from "effect"
+import { Effect, Exit, Semaphore } from "effect"
 import type { Kinds } from "../kinds/kind.ts"
 import { sectionOf, stayingMembers } from "../membership/memberViews.ts"
 import { Method } from "../messaging/requests/table.ts"
@@ -110,9 +110,16 @@ export const makeHandOffAll = (
   const wouldLoseState = (process: LocalProcess): boolean =>
     process.options.handoff && kinds.of(process.hosted).exit.backupOf(process) === "none"
   const { memory, nowMs, options, processes } = core.parts
+  const entrusts = Semaphore.makeUnsafe(CONCURRENT_ENTRUSTS)
   const entrust = (process: LocalProcess): Effect.Effect<unknown> =>
-    Effect.timeoutOption(kinds.of(process.hosted).exit.entrust(process), options.handoffTimeoutMs)
+    entrusts.withPermit(
+      Effect.timeoutOption(
+        Effect.suspend(() => kinds.of(process.hosted).exit.entrust(process)),
+        options.handoffTimeoutMs
+      )
+    )
   return Effect.fnUntraced(function* (sworm?: string) {
+    const beganMs = nowMs()
     const unmovable = new Map<LocalProcess, string>()
     /**
      * The paused processes for which a move has been tried. Each gets only one attempt: if no node can start the
@@ -229,15 +236,13 @@ export const makeHandOffAll = (
     const obstacles = new Map<string, { readonly why: string }>([...unmovable].map(([{ key }, why]) => [key, { why }]))
     for (const process of unmovedProcesses) if (declinedMove.has(process)) obstacles.set(process.key, DECLINED)
     const willingProcesses = unmovedProcesses.filter((process) => !declinedMove.has(process))
+    if (isLastNode) yield* warnOfUnencodableState(core, willingProcesses)
     // A process that other nodes have refused may be without an instance for long, so its replicas alone are too few.
-    const refusedProcesses = willingProcesses.filter((process) =>
+    const isRefused = (process: LocalProcess): boolean =>
       rejectedOffers.permanentReason(process) !== undefined ||
-      (process.snapshots !== undefined && rejectedOffers.wasRefused(process))
-    )
-    yield* isLastNode
-      ? warnOfUnencodableState(core, willingProcesses)
-      : withinBudget(() => "replicas to take the states that no other node can start", () =>
-        Effect.forEach(refusedProcesses, entrust, { concurrency: CONCURRENT_ENTRUSTS, discard: true }))
+      (process.snapshots !== undefined && rejectedOffers.wasRefusedSince(process, beganMs))
+    const refusedProcesses = new Set(isLastNode ? [] : willingProcesses.filter(isRefused))
+    const entrustIfRefused = (process: LocalProcess) => refusedProcesses.has(process) ? entrust(process) : Exit.void
     // Replicas don't count as a backup, since one may have died unnoticed. An encoded copy of each state could exhaust a
     // full heap.
     const shouldPark = (process: LocalProcess): boolean =>
@@ -246,13 +251,17 @@ export const makeHandOffAll = (
       kinds.of(process.hosted).exit.backupOf(process, undefined, "store") !== "complete"
     // The wait for the processes to close gets a timeout, because a process may have no `shutdownTimeout` of its own.
     const closed = Effect.andThen(
-      closeInOrder(core, kinds.exits, unmovedProcesses, shouldPark),
+      closeInOrder(core, kinds.exits, unmovedProcesses, shouldPark, entrustIfRefused),
       core.closingProcesses.awaitAllClosed(sworm)
     )
     const describeClosing = (): string =>
       "the last commits, the `stop` hooks and the finalizers" +
       (unmovedProcesses.length === 0 ? "" : ` of ${describeProcesses(unmovedProcesses)}`)
-    yield* withinBudget(describeClosing, () => Effect.timeoutOption(closed, options.standstillMs))
+    // The time for entrusting grows with the number of states, so only the budget limits it.
+    yield* withinBudget(
+      describeClosing,
+      () => refusedProcesses.size > 0 ? closed : Effect.timeoutOption(closed, options.standstillMs)
+    )
     for (const { exit } of kinds.all) {
       const bequeath = exit.bequeath(sworm)
       if (bequeath === undefined) continue

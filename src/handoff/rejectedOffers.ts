@@ -44,8 +44,8 @@ export class RejectedOffers {
    */
   readonly #acquireFailures = new WeakMap<LocalProcess, ReadonlyArray<SectionId>>()
 
-  /** The processes that some node has rejected, even if that node has been asked again since. */
-  readonly #refused = new WeakSet<LocalProcess>()
+  /** When some node has last refused each process. Unlike the rejections, this outlasts another offer to that node. */
+  readonly #refusedMs = new WeakMap<LocalProcess, number>()
 
   constructor(core: Core) {
     this.#core = core
@@ -60,7 +60,7 @@ export class RejectedOffers {
     const isPermanent = PERMANENT_REASONS.includes(reason)
     if (!isPermanent && !TEMPORARY_REASONS.includes(reason)) return
     this.#rejections.getOrInsertComputed(process, () => new Map()).set(by, { isPermanent, detail })
-    if (reason !== "Unreachable") return void this.#refused.add(process)
+    if (reason !== "Unreachable") return void this.#refusedMs.set(process, this.#core.parts.nowMs())
     for (const section of this.#unresponsiveUntil.keys()) {
       if (!this.#isUnresponsive(section)) this.#unresponsiveUntil.delete(section)
     }
@@ -98,8 +98,8 @@ export class RejectedOffers {
     return rejections === undefined ? NO_MEMBERS : this.#memberIds((section) => rejections.has(section))
   }
 
-  wasRefused(process: LocalProcess): boolean {
-    return this.#refused.has(process)
+  wasRefusedSince(process: LocalProcess, sinceMs: number): boolean {
+    return (this.#refusedMs.get(process) ?? -Infinity) >= sinceMs
   }
 
   /** Returns the reason for a permanent rejection, if any member has given such a reason. */

@@ -101,6 +101,7 @@ export const UNSHARED_CLASSES: NamesByReason = {
   ],
   "The class belongs to Yjs, and only has the same name as a declaration of Sworm.": ["Item"],
   "Only a node's engine creates and tests the instances.": [
+    "NameNotFreed",
     "PatchedBytes",
     "QuorumLostDuringStart",
     "StartAborted",

@@ -172,6 +172,13 @@ describe("[U9] the differences between the settings of two nodes", () => {
       /Only this node has "items\.\*\.b", and only they have "items\.\*\.c".*Schema\.encodeKeys/
     ],
     [
+      "the order of a union's members",
+      [state(Schema.Union([Schema.Struct({ open: a }), Schema.Struct({ closed: a })]))],
+      [state(Schema.Union([Schema.Struct({ closed: a }), Schema.Struct({ open: a })]))],
+      false,
+      /Each node can read/
+    ],
+    [
       "an additional message",
       [messages("Read")],
       [messages("Read", "Rename")],

@@ -227,11 +227,14 @@ const first = <A, B>(items: Iterable<A>, find: (item: A) => B | undefined): B | 
 
 /**
  * Finds an object in which each shape has a field that the other lacks, as after a rename, and returns the paths of those two
- * fields. The members of two unions are compared in order, and only if their number is the same.
+ * fields. Two unions are compared only if they differ in exactly one member.
  */
 export const findReplacedField = (a: Shape, b: Shape, prefix = ""): readonly [string, string] | undefined => {
-  if (a.is === "union" && b.is === "union" && a.of.length === b.of.length) {
-    return a.of.values().map((member, at) => findReplacedField(member, b.of[at]!, prefix)).find(Boolean)
+  if (a.is === "union" && b.is === "union") {
+    const changed = (union: ReadonlyArray<Shape>, others: ReadonlyArray<Shape>): ReadonlyArray<Shape> =>
+      union.filter((member) => !others.some((other) => hashOf(other) === hashOf(member)))
+    const [inA, inB] = [changed(a.of, b.of), changed(b.of, a.of)]
+    return inA.length === 1 && inB.length === 1 ? findReplacedField(inA[0]!, inB[0]!, prefix) : undefined
   }
   if (!("fields" in a) || !("fields" in b)) return undefined
   const fieldOf = ({ fields }: Composite, wanted: string): Field | undefined =>

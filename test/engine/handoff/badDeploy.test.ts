@@ -30,7 +30,8 @@ const badPrograms = {
 }
 
 const good = programWith(Effect.succeed(0))
-const names = Array.from({ length: 9 }, (_, at) => `locker-${at}`)
+/** More names than a node entrusts at a time. */
+const names = Array.from({ length: 20 }, (_, at) => `locker-${at}`)
 
 it.each(Object.entries(badPrograms))(
   "a kill right after the deploy of a program that %s loses no state",
