@@ -3,9 +3,18 @@ import { Effect } from "effect"
 import { InvalidInput, TransportError } from "../../src/SwormError.ts"
 import { flagOf, variable } from "../../src/util/environment.ts"
 import { type Address, DEFAULT_PORT, isLoopback, parseAddress } from "./address.ts"
-import type { WebSocketOptions } from "./mod.ts"
-import { secretsOf } from "./secrets.ts"
-import { resolveVisitorKinds } from "./visitors.ts"
+import { type Secret, secretsOf } from "./secrets.ts"
+import type { Tls } from "./tls.ts"
+import { resolveVisitorKinds, type VisitorOptions } from "./visitors.ts"
+
+/** The part of `WebSocketOptions` that is checked here. */
+interface AccessOptions {
+  readonly listen?: string | false | undefined
+  readonly secret?: Secret | ReadonlyArray<Secret> | undefined
+  readonly tls?: Tls | Effect.Effect<Tls, unknown> | false | undefined
+  readonly visitor?: boolean | undefined
+  readonly visitors?: Readonly<Record<string, VisitorOptions>> | undefined
+}
 
 interface Access {
   readonly secrets: ReadonlyArray<string>
@@ -14,7 +23,7 @@ interface Access {
   readonly listenAddress: Address | undefined
 }
 
-type AccessCheck = (options: WebSocketOptions) => Effect.Effect<Access, TransportError | InvalidInput>
+type AccessCheck = (options: AccessOptions) => Effect.Effect<Access, TransportError | InvalidInput>
 
 export const checkAccess: AccessCheck = Effect.fnUntraced(function* (options) {
   const secrets = secretsOf(options.secret)
@@ -42,7 +51,7 @@ const visitorListenError = (address: string): TransportError =>
 const checkListenAddress = Effect.fnUntraced(function* (
   text: string,
   secrets: ReadonlyArray<string>,
-  tls: WebSocketOptions["tls"]
+  tls: AccessOptions["tls"]
 ): Effect.fn.Return<Address, TransportError | InvalidInput> {
   const address = parseAddress(text)
   if (address instanceof TransportError) return yield* address

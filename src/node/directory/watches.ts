@@ -42,7 +42,7 @@ export interface MonitorControl {
 }
 
 /** The changes of a name that a watcher has yet to report. */
-interface PendingChange {
+interface UnreportedChange {
   slot: NameSlot
   /** The claim that was reported last. */
   readonly before: Held | undefined
@@ -56,7 +56,7 @@ interface Watcher {
   readonly target: WatchedNames
   /** Monitors also react to changes of the membership. */
   readonly isMonitor: boolean
-  readonly pending: Map<string, PendingChange>
+  readonly pending: Map<string, UnreportedChange>
   /** Whether this node may have missed changes of sleeping processes since the last `Present`. */
   hasMissedChanges: boolean
   /**
@@ -261,7 +261,7 @@ export class Watches {
     })
   }
 
-  #eventsOf({ before, endReason, last, slot }: PendingChange): ReadonlyArray<WatchEvent> {
+  #eventsOf({ before, endReason, last, slot }: UnreportedChange): ReadonlyArray<WatchEvent> {
     if (endReason === undefined || !this.#index.isStored(slot.sworm)) {
       return changeOf(slot, before, this.#isAsleep(slot) ? last : slot.top)
     }

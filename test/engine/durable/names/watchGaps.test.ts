@@ -91,27 +91,27 @@ describe.each(["postgres", "gossip"] as const)("a watch on %s", (backend) => {
       yield* Effect.all([items.ensure(Item, NAME, {}).Get(), cluster.kill("b"), cluster.advance("30 seconds")])
       expect(events).toContain("Registered")
     }))
-
-  it.runIf(backend === "postgres")(
-    "reports a name whose node is killed, even if the first wake loses its response",
-    () =>
-      TestCluster.run(ItemsLive, { backend }, function* (cluster) {
-        const { stores } = cluster.world
-        const events = yield* watchOn(cluster, "c")
-        const items = cluster.client(Items, "b")
-        yield* Effect.andThen(items.ensure(Item, "first@b", {}).Add(), cluster.advance("1 second"))
-        yield* Effect.andThen(items.ensure(Item, NAME, {}).Add(), cluster.kill("b"))
-        // The first statement finds the dead owner, and the second one replaces it.
-        const unobserve = stores.observe(({ args, method, node }) => {
-          if (method !== "acquire" || !JSON.stringify(args).includes(NAME)) return
-          if (!JSON.stringify(args).includes("replaces")) {
-            return stores.change({ lostAnswers: 1 }, { node, store: "names" })
-          }
-          unobserve()
-          stores.heal()
-        })
-        yield* cluster.advance("1 minute")
-        expect(events).toContain("Registered")
-      })
-  )
 })
+
+it(
+  "a watch reports the name of a killed node, even if the first wake loses its response",
+  () =>
+    TestCluster.run(ItemsLive, { backend: "postgres" }, function* (cluster) {
+      const { stores } = cluster.world
+      const events = yield* watchOn(cluster, "c")
+      const items = cluster.client(Items, "b")
+      yield* Effect.andThen(items.ensure(Item, "first@b", {}).Add(), cluster.advance("1 second"))
+      yield* Effect.andThen(items.ensure(Item, NAME, {}).Add(), cluster.kill("b"))
+      // The first statement finds the dead owner, and the second one replaces it.
+      const unobserve = stores.observe(({ args, method, node }) => {
+        if (method !== "acquire" || !JSON.stringify(args).includes(NAME)) return
+        if (!JSON.stringify(args).includes("replaces")) {
+          return stores.change({ lostAnswers: 1 }, { node, store: "names" })
+        }
+        unobserve()
+        stores.heal()
+      })
+      yield* cluster.advance("1 minute")
+      expect(events).toContain("Registered")
+    })
+)
