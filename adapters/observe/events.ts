@@ -37,14 +37,12 @@ export const makeEventFeed: Effect.Effect<
     const [registry, handoff] = [yield* Registry, yield* Handoff]
     const makeEvent = (event: ObservedEvent["event"]) => (data: unknown): Effect.Effect<ObservedEvent> =>
       Effect.clockWith((clock) => Effect.succeed({ atMs: clock.currentTimeMillisUnsafe(), event, data }))
-    const memberAndProcessEvents = Stream.merge(
-      Stream.mapEffect(
-        membership.changes,
-        ({ before, member: { cordoned, id, status } }) =>
-          makeEvent("member")({ id, status, before: before?.status, cordoned })
-      ),
-      Stream.mapEffect(supervisor.events, makeEvent("process"))
+    const memberEvents = Stream.mapEffect(
+      membership.changes,
+      ({ before, member: { cordoned, id, status } }) =>
+        makeEvent("member")({ id, status, before: before?.status, cordoned })
     )
+    const processEvents = Stream.mapEffect(supervisor.events, makeEvent("process"))
     let rateWindow = { at: 0, moves: 0 }
     const isWithinLimit = (): boolean => {
       const at = Math.floor(performance.now() / 1000)
@@ -63,12 +61,15 @@ export const makeEventFeed: Effect.Effect<
       ({ from, name, sworm, to }) => makeEvent("move")({ sworm, name, from, to })
     )
     const recentEvents: Array<ObservedEvent> = []
-    yield* Effect.forkScoped(
-      Stream.runForEach(Stream.merge(memberAndProcessEvents, ownMoves), (event) =>
-        Effect.sync(() => {
-          recentEvents.push(event)
-          if (recentEvents.length > MAX_RECENT_EVENTS) recentEvents.shift()
-        }))
-    )
-    return { liveEvents: Stream.merge(memberAndProcessEvents, moves), recentEvents: () => recentEvents }
+    const record = (event: ObservedEvent): Effect.Effect<void> =>
+      Effect.sync(() => {
+        recentEvents.push(event)
+        if (recentEvents.length > MAX_RECENT_EVENTS) recentEvents.shift()
+      })
+    // A merged stream would subscribe only in later turns of the event loop, and miss the first events.
+    for (const events of [memberEvents, processEvents, ownMoves]) {
+      yield* Effect.forkScoped(Stream.runForEach(events, record), { startImmediately: true })
+    }
+    const liveEvents = Stream.merge(Stream.merge(memberEvents, processEvents), moves)
+    return { liveEvents, recentEvents: () => recentEvents }
   })
