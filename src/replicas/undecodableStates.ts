@@ -36,7 +36,7 @@ export const replicateFinalState = (core: Core, sender: SnapshotSender, process:
     const hash = hash32(name)
     const otherHosts = core.hosts.of(sworm).filter(({ id }) => id !== node.id)
       .sort((a, b) => score(hash, b.hash) - score(hash, a.hash))
-    // One more copy replaces this node's own, so that the state survives as many crashes as before.
+    // The leaving node's copy is lost, so the state needs an additional replica to survive the same number of crashes.
     const replicaCount = 1 + (snapshots?.plan.replicas ?? 0)
     const nodes: Array<string> = []
     for (const { section } of otherHosts) {

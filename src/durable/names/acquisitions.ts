@@ -41,7 +41,7 @@ export type AcquiredName =
   | { readonly _tag: "Alias"; readonly sleeping: Sleeping }
   /** The name is not registered, or its first `init` is still running. */
   | { readonly _tag: "Absent" }
-  /** Another node has the name, or may have it. */
+  /** The name is owned by another node, or may be. */
   | { readonly _tag: "Held" }
 
 type AcquisitionResult = Effect.Effect<AcquiredName, string>

@@ -1,6 +1,6 @@
 // The feed of events records from the moment at which it is created.
 import { expect, it } from "@effect/vitest"
-import { Effect, Layer, Schema } from "effect"
+import { Effect, Layer, Schema, Scope } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import { TestCluster } from "@sworm/sworm/testing"
@@ -14,8 +14,10 @@ it("the recent events include a start that directly follows the feed's creation"
   TestCluster.run(Layer.provide(Lamps.layer, code), { nodes: ["a"] }, function* (cluster) {
     const recorded = Effect.gen(function* () {
       const feed = yield* makeEventFeed
-      yield* Effect.andThen(Lamps.use((lamps) => lamps.register("first", Lamp, {})), Effect.sleep(100))
-      return feed.recentEvents()
+      yield* Lamps.use((lamps) => lamps.register("first", Lamp, {}))
+      return feed.recentEvents
     })
-    expect(yield* cluster.on("a", Effect.scoped(recorded))).toMatchObject([{ data: { _tag: "Started" } }])
+    const recentEvents = yield* cluster.on("a", Scope.provide(recorded, yield* Effect.scope))
+    const events = yield* cluster.eventually(Effect.sync(recentEvents), ({ length }) => length > 0)
+    expect(events).toMatchObject([{ data: { _tag: "Started" } }])
   }))
