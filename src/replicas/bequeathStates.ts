@@ -25,14 +25,15 @@ export interface PendingBequest {
 
 /**
  * Offers each state to one host after another. While a host that might accept the only copy of a state is silent, the
- * offers are repeated, so the caller must limit the time.
+ * offers are repeated, so the caller must limit the time. The other states are offered again too, since their replicas
+ * may be on a host that never returns.
  */
 export const bequeathStates = Effect.fnUntraced(function* (
   core: Core,
   sender: SnapshotSender,
   states: ReadonlyArray<PendingBequest>
 ): Effect.fn.Return<void> {
-  /** Returns whether the state needs another round. */
+  /** Returns whether a silent host might still accept the state. */
   const offer = Effect.fnUntraced(function* (state: PendingBequest, silentHosts: Set<SectionId>) {
     let hasSilentHost = false
     for (const host of possibleHeirs(core, state.bequest)) {
@@ -49,9 +50,9 @@ export const bequeathStates = Effect.fnUntraced(function* (
         hasSilentHost = true
       }
     }
-    return hasSilentHost && state.isOnlyCopy()
+    return hasSilentHost
   })
-  for (let pending = [...states].reverse(); pending.length > 0;) {
+  for (let pending = [...states].reverse();;) {
     const [remaining, silentHosts] = [pending, new Set<SectionId>()]
     const unfinished: Array<PendingBequest> = pending = []
     const work = repeatWhile(() => remaining.length > 0, () => {
@@ -59,7 +60,8 @@ export const bequeathStates = Effect.fnUntraced(function* (
       return Effect.map(offer(state, silentHosts), (isUnfinished) => isUnfinished && unfinished.push(state))
     })
     yield* Effect.replicateEffect(work, CONCURRENCY, { concurrency: "unbounded", discard: true })
-    if (unfinished.length > 0) yield* Effect.sleep(RETRY_MS)
+    if (!unfinished.some((state) => state.isOnlyCopy())) return
+    yield* Effect.sleep(RETRY_MS)
   }
 })
 
@@ -68,12 +70,18 @@ const isReachable = ({ parts: { connectedBootOf, members } }: Core, host: Sectio
   !members.isGone(host) || connectedBootOf(nodeOf(host)) !== undefined
 
 /** Returns the other hosts, including the dead ones that may return. Each name has its own order, to spread the states. */
-const possibleHeirs = ({ parts: { directory, members, node } }: Core, { name, sworm }: Bequest): Array<SectionId> => {
+const possibleHeirs = (
+  { parts: { directory, members, node }, quorum }: Core,
+  { name, sworm }: Bequest
+): Array<SectionId> => {
   const hash = hash32(name)
+  // The registry drops the offer of a dead host that has no process, but such a host keeps its vote on a stopped side.
+  const isHost = (section: SectionId): boolean =>
+    directory.offer(sworm, section) !== undefined || quorum.votersOf(sworm).includes(section)
   const isCandidate = (member: MemberRecord): boolean => {
     const section = sectionOf(member)
     const mayStay = members.isGone(section) ? mayReturn(members, section) : member.status !== "leaving"
-    return member.id !== node.id && mayStay && directory.offer(sworm, section) !== undefined
+    return member.id !== node.id && mayStay && isHost(section)
   }
   return members.everyone().filter(isCandidate).sort((a, b) => score(hash, b.hash) - score(hash, a.hash)).map(sectionOf)
 }

@@ -92,8 +92,8 @@ export class Elections {
     return this.#electorates.values().some((electorate) => electorate.hasVoterElsewhere(otherSide))
   }
 
-  hasVoters(sworm: string): boolean {
-    return (this.#electorates.get(sworm)?.list.voters.length ?? 0) > 0
+  votersOf(sworm: string): ReadonlyArray<SectionId> {
+    return this.#electorates.get(sworm)?.list.voters ?? []
   }
 
   #merge(sworm: string, report: VoterReport): void {
