@@ -14,6 +14,7 @@ import { logged } from "../../support/logged.ts"
 import { newFile } from "../setup/support.ts"
 import { Diaries, Diary, diary, LINES, linesOf, makeOldStore, NAMES, type OldStore, onNode } from "./diaries.ts"
 import { writeSnapshot } from "./folders.ts"
+import { importAll, openStore } from "./imports.ts"
 
 const Store = SnapshotStore.SnapshotStore
 const ALL_LINES = NAMES.map(() => LINES)
@@ -25,12 +26,6 @@ const messageOf = <R>(effect: Effect.Effect<unknown, unknown, R>): Effect.Effect
     onSuccess: () => "no failure",
     onFailure: (cause) => (Cause.squash(cause) as Error).message
   })
-
-const openStore = (file: string, options: Sql.ImportOptions) =>
-  Effect.flatMap(
-    Layer.build(Sql.layerSqlite({ file, ...options })),
-    (context) => Effect.provide(Store.useSync((store) => store), context)
-  )
 
 const toFolder = (old: OldStore, database: string) => {
   const folder = join(dirname(database), "snapshots")
@@ -101,47 +96,12 @@ describe("a store that can't list its values", () => {
 
 for (const isListed of [false, true]) {
   describe(isListed ? "an import at the start" : "an import on demand", () => {
-    const importFromOf = (old: OldStore): Sql.OldSnapshotStore => ({ ...old, keys: isListed ? old.listing : undefined })
-    const importAll = (database: string, importFrom: Sql.OldSnapshotStore) =>
-      Effect.scoped(Effect.flatMap(
-        openStore(database, { importFrom }),
-        (store) => Effect.forEach(NAMES, (name) => store.get("Diaries", name))
-      ))
-
-    it.live("loses nothing if its node stops at any request to the old store", () =>
-      Effect.gen(function* () {
-        for (let lastStep = 0, isStopped = true; isStopped; lastStep++) {
-          const { database, old } = yield* setUp
-          const before = old.entries()
-          const stop = yield* Deferred.make<boolean>()
-          let steps = 0
-          const step = Effect.suspend(() =>
-            steps++ < lastStep ? Effect.void : Effect.andThen(Deferred.succeed(stop, true), Effect.never)
-          )
-          const stopping: OldStore = {
-            ...old,
-            get: (...key) => Effect.tap(old.get(...key), step),
-            remove: (...key) => Effect.andThen(step, Effect.tap(old.remove(...key), step))
-          }
-          isStopped = yield* Effect.raceFirst(
-            Deferred.await(stop),
-            Effect.as(importAll(database, importFromOf(stopping)), false)
-          )
-          yield* importAll(database, importFromOf(old))
-          const after = yield* Effect.scoped(Effect.flatMap(
-            openStore(database, {}),
-            (store) => Effect.forEach(before, ([key]) => Effect.map(store.get(...key), (data) => data?.join()))
-          ))
-          expect([after, old.entries()]).toEqual([before.map(([, data]) => data.join()), []])
-        }
-      }), 120_000)
-
     it.live("gives two nodes that import concurrently the same states", () =>
       Effect.gen(function* () {
         const { database, old } = yield* setUp
         const rows = yield* Effect.forEach(NAMES, (name) => old.get("Diaries", name))
         const { effect, lines } = logged(
-          Effect.all([1, 2].map(() => importAll(database, importFromOf(old))), { concurrency: 2 })
+          Effect.all([1, 2].map(() => importAll(database, old, isListed)), { concurrency: 2 })
         )
         expect(yield* effect).toEqual([rows, rows])
         expect(lines.join()).not.toContain("different states")

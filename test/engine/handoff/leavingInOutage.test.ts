@@ -3,6 +3,7 @@ import { describe, expect, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import { Membership } from "@sworm/sworm"
 import { TestCluster } from "@sworm/sworm/testing"
+import { variants } from "../../support/variants.ts"
 import { type ListCluster, makeLists, timed, warningsOf } from "../appendOnlyLists.ts"
 import { TIMEOUT_MS } from "../support.ts"
 
@@ -89,7 +90,7 @@ describe("a leaving node", { timeout: TIMEOUT_MS }, () => {
     })
   })
 
-  it.each(["gossip", "etcd"] as const)("passes on the states that it can't move (%s)", (backend) => {
+  it.each(variants(["gossip", "etcd"] as const))("passes on the states that it can't move (%s)", (backend) => {
     const lists = makeLists({ snapshot: "none" })
     return TestCluster.run(lists.program, { backend, database: false }, function* (cluster) {
       const expectSurvival = yield* begin(lists, cluster)

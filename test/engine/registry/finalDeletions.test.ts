@@ -4,6 +4,7 @@ import { Effect, Layer, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Placement, Process, Sworm } from "@sworm/sworm"
 import { TestCluster } from "@sworm/sworm/testing"
+import { variants } from "../../support/variants.ts"
 import { TIMEOUT_MS } from "../support.ts"
 import { forAllNames, makeDevices } from "./exclusiveDevices.ts"
 
@@ -26,7 +27,7 @@ const SessionsLive = Layer.provide(
 )
 
 describe("on PostgreSQL", { timeout: TIMEOUT_MS }, () => {
-  it.each([1, 2, 3])("no unregistered session returns during a deploy, with seed %i", (seed) => {
+  it.each(variants([1, 2, 3]))("no unregistered session returns during a deploy, with seed %i", (seed) => {
     const program = (node: string) => node === "web" ? Sessions.layerClient : SessionsLive
     return TestCluster.run(program, { backend: "postgres", seed, nodes: ["a", "b", "c", "web"] }, function* (cluster) {
       const sessions = cluster.client(Sessions, "web")

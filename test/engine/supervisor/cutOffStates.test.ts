@@ -5,6 +5,7 @@ import { Placement, type Transport } from "@sworm/sworm"
 import { TestCluster } from "@sworm/sworm/testing"
 import { addressOf } from "../../../src/VirtualNetwork.ts"
 import { forget } from "../../support/operator.ts"
+import { variants } from "../../support/variants.ts"
 import { type ListCluster, makeLists, timed } from "../appendOnlyLists.ts"
 import { steer, TIMEOUT_MS } from "../support.ts"
 
@@ -14,12 +15,12 @@ const nodes = ["a", "b", "c", "d", "e"]
 
 type Steps = Generator<Effect.Effect<unknown, unknown, Scope.Scope>, void, never>
 
-describe.each(
+describe.each(variants(
   [
     { backend: "gossip", placement: Placement.keepMajority(steer), store: [] },
     { backend: "etcd", placement: steer, store: ["database"] }
   ] as const
-)("on $backend", { timeout: TIMEOUT_MS }, ({ backend, placement, store }) => {
+))("on $backend", { timeout: TIMEOUT_MS }, ({ backend, placement, store }) => {
   type Fixture = ReturnType<typeof makeFixture>
 
   const makeFixture = () => {

@@ -6,6 +6,7 @@ import { OTHER_INSTANCE_IDLE_MS } from "../../../../src/durable/restore/conteste
 import { decodeDurableName, encodeDurableName } from "../../../../src/protocol/rules/durableNames.ts"
 import type { ProcessRow } from "../../../../src/protocol/rules/rows.ts"
 import { decodeRow, encodeRow } from "../../../../src/protocol/wire/rows.ts"
+import { variants } from "../../../support/variants.ts"
 import { Journal, JournalCluster, type JournalOptions, NAME } from "../../supervisor/journals.ts"
 
 const same = assert.deepStrictEqual
@@ -78,7 +79,7 @@ const open = async (backend: string, options: JournalOptions = {}) => {
   }
 }
 
-describe.each(["gossip", "strict"])("on the %s backend", (backend) => {
+describe.each(variants(["strict", "gossip"]))("on the %s backend", (backend) => {
   it.each(["a", "b"])(
     "a rejected commit restarts the process from its row, which then handles the queued calls of %s",
     async (caller) => {

@@ -2,6 +2,7 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Clock, Effect, Stream } from "effect"
 import { TestCluster } from "@sworm/sworm/testing"
+import { variants } from "../../../support/variants.ts"
 import { Item, Items, ItemsLive } from "./items.ts"
 
 const NAME = "x@b"
@@ -18,7 +19,7 @@ const watchOn = Effect.fnUntraced(
   }
 )
 
-describe.each(["postgres", "gossip"] as const)("a watch on %s", (backend) => {
+describe.each(variants(["postgres", "gossip"] as const))("a watch on %s", (backend) => {
   it.each([0, 5000])(
     "reports the deletion of a sleeper by its first call, to a reader that needs %i ms",
     (readingMs) =>

@@ -4,6 +4,7 @@ import { Rpc } from "effect/rpc"
 import { describe, expect, it } from "vitest"
 import { Placement, Process, Sworm, SwormError } from "@sworm/sworm"
 import { TestCluster } from "@sworm/sworm/testing"
+import { variants } from "../../../support/variants.ts"
 import { type ListOptions, makeLists } from "../../appendOnlyLists.ts"
 import { failureOf } from "../../engineCluster.ts"
 import { JournalCluster, type JournalOptions, NAME } from "../../supervisor/journals.ts"
@@ -111,27 +112,30 @@ describe("in a partition on gossip,", { timeout: TIMEOUT_MS }, () => {
     })
   })
 
-  it.each([1, 2, 3])("a minority acknowledges nothing after nodes have restarted with their ids: seed %i", (seed) => {
-    const lists = makeLists({ placement: Placement.rendezvous, redistribution: "active" })
-    const names = Array.from({ length: 12 }, (_, at) => `w${at}`)
-    return TestCluster.run(
-      lists.program,
-      { database: false, nodes: ["a", "b", "c", "d", "e"], seed },
-      function* (cluster) {
-        yield* lists.appendToAll(cluster, "a", names, 1)
-        yield* Effect.andThen(cluster.deploy(lists.program), cluster.advance("10 seconds"))
-        const hasReplicaInMajority = (name: string) =>
-          Effect.map(
-            cluster.client(lists.Lists, "a").explain(name),
-            ({ keptBy }) => !keptBy.some((id) => "cd".includes(id))
-          )
-        const cutOff = yield* Effect.filter(names, hasReplicaInMajority)
-        yield* Effect.andThen(cluster.partition(["a", "b", "e"], ["c", "d"]), cluster.advance("500 millis"))
-        const onMinority = cutOff.map((name) => Effect.isSuccess(lists.append(cluster, "c", name, 2)))
-        expect(yield* Effect.all(onMinority, { concurrency: "unbounded" })).toEqual(cutOff.map(() => false))
-      }
-    )
-  })
+  it.each(variants([1, 2, 3]))(
+    "a minority acknowledges nothing after nodes have restarted with their ids: seed %i",
+    (seed) => {
+      const lists = makeLists({ placement: Placement.rendezvous, redistribution: "active" })
+      const names = Array.from({ length: 12 }, (_, at) => `w${at}`)
+      return TestCluster.run(
+        lists.program,
+        { database: false, nodes: ["a", "b", "c", "d", "e"], seed },
+        function* (cluster) {
+          yield* lists.appendToAll(cluster, "a", names, 1)
+          yield* Effect.andThen(cluster.deploy(lists.program), cluster.advance("10 seconds"))
+          const hasReplicaInMajority = (name: string) =>
+            Effect.map(
+              cluster.client(lists.Lists, "a").explain(name),
+              ({ keptBy }) => !keptBy.some((id) => "cd".includes(id))
+            )
+          const cutOff = yield* Effect.filter(names, hasReplicaInMajority)
+          yield* Effect.andThen(cluster.partition(["a", "b", "e"], ["c", "d"]), cluster.advance("500 millis"))
+          const onMinority = cutOff.map((name) => Effect.isSuccess(lists.append(cluster, "c", name, 2)))
+          expect(yield* Effect.all(onMinority, { concurrency: "unbounded" })).toEqual(cutOff.map(() => false))
+        }
+      )
+    }
+  )
 
   it.each([["ends", 1], ["returns", 0]] as const)(
     "the stopped side warns of lost changes if the other side %s: %i times",
@@ -187,7 +191,7 @@ describe("in a partition on gossip,", { timeout: TIMEOUT_MS }, () => {
   })
 })
 
-it.each([[2, 1000], [3, 1000], [3, 7000], [5, 1000]])(
+it.each(variants([[3, 1000], [2, 1000], [3, 7000], [5, 1000]]))(
   "of %i hosts, one that crashes every %i ms and returns with a new id never stops the others",
   { timeout: TIMEOUT_MS },
   (count, upMs) => {
