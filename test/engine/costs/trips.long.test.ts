@@ -26,7 +26,7 @@ const COSTS = {
   "a call that wakes a name": { gossip: [2, 2], strict: [2, 3] },
   "a call that wakes a name on another node": { gossip: [3, 4], strict: [4, 5] },
   "a send after a pause": { gossip: [2, 2], strict: [4, 6] },
-  "a workflow of three steps": { gossip: [9, 9], strict: [9, 11] }
+  "a workflow of three steps": { gossip: [9, 9], strict: [10, 11] }
 } satisfies Record<string, Record<typeof backends[number], Cost>>
 
 const Order = Workflow.make("Order", { payload: { id: Schema.Int }, idempotencyKey: ({ id }) => `${id}` })
