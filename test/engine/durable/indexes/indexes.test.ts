@@ -83,6 +83,19 @@ describe("an index", () => {
     }
   })
 
+  it("lets a registration continue a row without a record, even if its state has no valid key", async () => {
+    const { join, run, world } = await open("gossip", "old")
+    await run("old", create("x", "nowhere"))
+    const { names } = await run("old", SnapshotStore.SnapshotStore)
+    // A store removes only the records that are marked as deleted.
+    const [record] = await run("old", names.read("Fleet", ["x"]))
+    await run("old", names.write([{ ...record!, revision: record!.revision + 1, endedMs: 0 }]))
+    await run("old", names.forget(Infinity))
+    world.crash("old")
+    await join("a")
+    same(await run("a", create("x", "oslo")), { site: "nowhere", firmware: 1, readings: 2 })
+  })
+
   it("ignores a mutation that is rejected while the first snapshot is being written", async () => {
     const { pass, run, world } = await open("strict", "a")
     world.stores.change({ delay: { minMs: 50, maxMs: 50 } })

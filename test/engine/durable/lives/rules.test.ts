@@ -1,6 +1,6 @@
 // The five rules of lives (docs/internals/storage.md), and how a registration without a number gets one.
 import { assert, describe, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { Effect, Exit } from "effect"
 import { DELETION_RETENTION_MS } from "../../../../src/protocol/rules/durableNames.ts"
 import { highestLifeNumber } from "../../../../src/protocol/rules/lives.ts"
 import { isEmptyRow } from "../../../../src/protocol/rules/rows.ts"
@@ -132,6 +132,25 @@ describe.each(variants(backends))("on the %s backend", (backend) => {
     assert.strictEqual(await carts.add("a", 2), "first! [1,2]")
     assert.deepStrictEqual(await writesOf(carts, () => carts.unregister("b")), ["both", "record"])
   })
+})
+
+it("a start waits for the strict backend as long as another host keeps the sworm in memory", async () => {
+  let isDurable = false
+  const { Cart, cluster, stores } = await openCarts({
+    backend: "strict",
+    ids: ["a"],
+    hasRun: false,
+    isDurable: () => isDurable
+  })
+  isDurable = true
+  cluster.start("b")
+  await cluster.until("b is the only candidate", () => [..."ab"].every((id) => cluster.candidates(id).join() === "b"))
+  const name = cluster.nameAt("b", (n) => `cart ${n}`)
+  stores.change({ away: "refusing" }, { store: "strict", node: "b" })
+  const call = cluster.begin("b", (all) => all.ensure(Cart, name, { owner: "first" }).Mark())
+  await cluster.always("it waits", () => call.exit === undefined, 2000)
+  stores.heal()
+  assert.deepStrictEqual(await cluster.ended(call), Exit.void)
 })
 
 it.each([false, true])(

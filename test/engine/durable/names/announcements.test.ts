@@ -172,6 +172,29 @@ it("a node that has become the home of a name doesn't take it from an owner whos
   assert.deepStrictEqual(await cluster.ended(call), Exit.succeed(2))
 })
 
+it("a node whose watch lags doesn't start a process that the record's ended owner has passed on", async () => {
+  const { cluster, record, requests } = await openLamps("strict", ["a", "d"], { leaseTtl: 60_000 })
+  const { stores } = cluster.world
+  // The watch of `a` gets stuck on one change. Since `a` misses that `b` joins, it takes itself for the name's home.
+  stores.change({ delay: { minMs: 10_000, maxMs: 10_000 } }, { store: "strict", node: "a" })
+  await cluster.get("d", (lamps) => lamps.register("other@d", Lamp, { start: 0 }))
+  await cluster.pass(10 * TRIP_MS)
+  stores.change(undefined, { store: "strict", node: "a" })
+  cluster.start("b", "c")
+  await cluster.until("b and c have joined", () => [..."bc"].every((id) => cluster.candidates(id).length === 4))
+  await cluster.get("b", (lamps) => lamps.register(NAME, Lamp, { start: 0 }))
+  await cluster.ended(cluster.moving(NAME, "c", "b"))
+  await cluster.pass(10 * TRIP_MS)
+  stores.change({ away: "refusing" }, { store: "names", node: "b" })
+  await cluster.leave("c")
+  assert.deepStrictEqual([(await record()).owner, cluster.statuses("a")], ["c", ["d alive"]])
+  requests.length = 0
+  const registering = cluster.begin("a", (lamps) => lamps.register(NAME, Lamp, { start: 10 }))
+  await cluster.until("a has tried to acquire the name", () => requests.includes("acquire"))
+  await cluster.always("it runs only on b", () => cluster.running("a", "b").join() === `${NAME} on b`, 500)
+  assert.strictEqual(failureOf(await cluster.ended(registering)), "NameTaken")
+})
+
 it("an acquisition that was sent under an earlier lease doesn't start a life that has ended since", async () => {
   const response = Latch.makeUnsafe(true)
   const { add, added, cluster, starts, withholdClaims } = await openLamps("strict", ["a", "b"], {

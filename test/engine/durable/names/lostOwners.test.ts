@@ -58,6 +58,35 @@ describe("a failed first init frees the name", () => {
   })
 })
 
+it("a first init that fails late doesn't delete the process that another node has woken meanwhile", async () => {
+  const { add, added, cluster, hooks } = await openLamps("strict", IDS)
+  hooks.start = ({ node }) => node === "b" ? Effect.delay(Effect.die("no power"), 500) : Effect.void
+  const call = add("b")
+  await cluster.pass(100)
+  cluster.world.hold("b", true)
+  await cluster.until("b is gone", () => cluster.status("a", "b") === "dead")
+  assert.strictEqual(await added("a"), 1)
+  hooks.start = () => Effect.void
+  cluster.world.hold("b", false)
+  assert.deepStrictEqual(await cluster.ended(call), Exit.succeed(2))
+  assert.strictEqual(await added("c"), 3)
+})
+
+it("a failover gets the state with its acquisition, and nothing else reads it", async () => {
+  const { added, cluster, starts } = await openLamps("strict", IDS)
+  await added("b")
+  await cluster.until("it is announced", () => cluster.isRegistered("a", NAME))
+  const reads: Array<string> = []
+  cluster.world.stores.observe(({ args, method }) => {
+    if (["acquire", "get", "lookUp"].includes(method) && JSON.stringify(args).includes(NAME)) reads.push(method)
+  })
+  cluster.world.crash("b")
+  await cluster.until("it runs again", () => starts.length === 2)
+  await cluster.pass(500)
+  // The first statement finds the lost owner, and the second replaces it.
+  assert.deepStrictEqual(reads, ["acquire", "acquire"])
+})
+
 describe("the prepared instance of a move serves after the source's death", () => {
   it("if the source's record is ahead of its claim", async () => {
     const { added, cluster, hooks, starts, withholdClaims } = await openLamps("strict", IDS, { leaseTtl: 15_000 })

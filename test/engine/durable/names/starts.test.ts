@@ -141,6 +141,28 @@ describe.each(backends)("on the %s backend", (backend) => {
     assert.deepStrictEqual([(await record()).isRegistered, starts.length], [false, 1])
   })
 
+  it("a sleeping process keeps its state if the response to the acquisition of another registration is lost", async () => {
+    const { added, asleep, cluster } = await openLamps(backend)
+    await added("b")
+    await asleep()
+    cluster.world.stores.change({ lostAnswers: 1 }, { store: "names", node: "b" })
+    const registered = await cluster.ask("b", (lamps) => lamps.register(NAME, Lamp, { start: 10 }))
+    assert.strictEqual(failureOf(registered), "Unavailable")
+    cluster.world.stores.heal()
+    assert.strictEqual(await added("b", NAME, 10), 2)
+  })
+
+  it("a sleeping process keeps its name if the store leaves the row out of an acquisition", async () => {
+    const { added, asleep, cluster } = await openLamps(backend, ["a", "b"], {
+      wrap: (store) => ({ ...store, acquire: (request) => store.acquire({ ...request, withRow: false }) })
+    })
+    await added("b")
+    await asleep()
+    const registered = await cluster.ask("b", (lamps) => lamps.register(NAME, Lamp, { start: 10 }))
+    assert.strictEqual(failureOf(registered), "NameTaken")
+    assert.strictEqual(await added("b", NAME, 10), 2)
+  })
+
   it("a name doesn't exist while the response to its acquisition is on its way", async () => {
     const { add, cluster, hooks } = await openLamps(backend)
     hooks.start = () => Effect.die("no power")
