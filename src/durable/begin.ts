@@ -133,7 +133,7 @@ export class DurableStarts {
       onFailure: (detail) => this.#failUnlessCutOff(command, detail),
       onSuccess: (acquired) => this.#onAcquired(start, acquired) ?? refusal ?? tryAgain
     })
-    const ended = onExitOfBegun(started, () => start.life && unstarted.end(sworm, name, start.life.claim))
+    const ended = onExitOfBegun(started, () => start.life && unstarted.end(sworm, name, start.life))
     // `StartFailed` says that the name is free. Until the store knows that, the loss of this node leaves the name registered.
     const freed = Effect.catchTag(ended, "StartFailed", (error) =>
       Effect.matchEffect(unstarted.settle(sworm, name), {

@@ -1,31 +1,34 @@
 /**
  * Ends the lives that an acquisition has stored, or may have stored, but whose first `init` has not succeeded. The name is
- * free again afterwards, even for the same registration.
+ * free again afterwards, even for the same registration. Only the row identifies such a life: an earlier attempt of that
+ * registration may have stored the same record, and its process may have served since.
  *
  * Until that is stored, this node neither acquires the name again nor lets another node replace it. Either would wake a
  * process that was never registered.
  */
 import { Effect, Exit, Schedule } from "effect"
 import type { Core } from "../../node/core.ts"
-import type { Claim } from "../../protocol/rules/claims.ts"
 import { NO_HEAD } from "../../protocol/rules/rows.ts"
 import { keyOf } from "../../protocol/table/keyOf.ts"
 import { SharedResult } from "../../util/concurrency/sharedResult.ts"
 import { writeDeletion } from "../store/rowDeletion.ts"
 import type { RowStore } from "../store/rowStore.ts"
+import type { StoreRequestFailure } from "../store/storeRequests.ts"
 import { type DurableNames, STORE_WAIT_MS } from "./durableNames.ts"
+import type { EarlyLife } from "./lives.ts"
 import { recordOf } from "./nameWriter.ts"
 
 const RETRY_MS = 1000
 const MAX_ROUNDS = 4
 
-interface UnstartedLife {
+interface UnstartedLife extends EarlyLife {
   readonly sworm: string
   readonly name: string
-  readonly claim: Claim
   /** The attempt to end the life that is running now. */
   attempt: SharedResult<void, string> | undefined
 }
+
+const detailOf = ({ detail }: StoreRequestFailure): string => detail
 
 export class UnstartedLives {
   readonly #core: Core
@@ -45,8 +48,8 @@ export class UnstartedLives {
   }
 
   /** Ends a life in the background, with as many attempts as it takes. */
-  end(sworm: string, name: string, claim: Claim): void {
-    this.#lives.set(keyOf(sworm, name), { sworm, name, claim, attempt: undefined })
+  end(sworm: string, name: string, life: EarlyLife): void {
+    this.#lives.set(keyOf(sworm, name), { ...life, sworm, name, attempt: undefined })
     const settle = Effect.suspend(() => this.settle(sworm, name))
     this.#core.parts.fork(Effect.ignore(Effect.retry(settle, Schedule.spaced(RETRY_MS))))
   }
@@ -76,7 +79,7 @@ export class UnstartedLives {
 
   readonly #erase = Effect.fnUntraced({ self: this }, function* (
     this: UnstartedLives,
-    { claim: { epoch, registrations }, name, sworm }: UnstartedLife
+    { claim: { epoch, registrations }, name, row: earlyRow, sworm }: UnstartedLife
   ): Effect.fn.Return<void, string> {
     const [durable, rows, { node: { section }, wallMs }] = [this.#durable, this.#rows!, this.#core.parts]
     for (let rounds = 0; rounds < MAX_ROUNDS; rounds++) {
@@ -92,12 +95,13 @@ export class UnstartedLives {
         if ((yield* durable.access.use("write names", (store) => store.write([record])))[0] === true) return
         continue
       }
-      const erased = Effect.flatMap(rows.read({ sworm, name }, undefined, parts.row), (row) => {
-        const base = rows.baseOf({ sworm, name }, row)
-        const head = { ...base.head, registrations: NO_HEAD.registrations }
-        return writeDeletion(this.#core, rows, { sworm, name }, { ...base, head }, { epoch, registrations: [] }, record)
-      })
-      if ((yield* Effect.mapError(erased, ({ detail }) => detail)) !== undefined) return
+      const row = yield* Effect.mapError(rows.read({ sworm, name }, undefined, parts.row), detailOf)
+      if (row !== undefined && row.head.id !== earlyRow.head.id) return
+      const base = rows.baseOf({ sworm, name }, row)
+      const head = { ...base.head, registrations: NO_HEAD.registrations }
+      const end = { epoch, registrations: [] }
+      const erased = writeDeletion(this.#core, rows, { sworm, name }, { ...base, head }, end, record)
+      if ((yield* Effect.mapError(erased, detailOf)) !== undefined) return
     }
     return yield* Effect.fail(`the record of "${name}" keeps changing`)
   })

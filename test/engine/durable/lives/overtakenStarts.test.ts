@@ -39,3 +39,25 @@ it("a registration fails if the other side of a partition registers the name bef
   await cluster.heal()
   assert.strictEqual(await add("a", 1), "second [1]")
 })
+
+it("a retried registration doesn't delete its process if the response to its acquisition is lost", async () => {
+  const { added, cluster, starts } = await openLamps("gossip")
+  const { network, stores } = cluster.world
+  const registering = cluster.begin("a", (lamps) => lamps.register(LAMP, Lamp, { start: 0 }))
+  const unobserve = stores.observe(({ method }) => void (method === "acquire" && network.partition(["a"], ["b"])))
+  await cluster.until("it has started", () => starts.length === 1)
+  unobserve()
+  assert.strictEqual(await cluster.get("b", (lamps) => lamps.client(Lamp, LAMP).Add()), 1)
+  cluster.world.crash("b")
+  network.heal()
+  // The first statement finds the ended owner, and the response to the second, which replaces it, is lost.
+  let acquisitions = 0
+  stores.observe(({ method, node }) => {
+    if (method !== "acquire") return
+    if (++acquisitions === 1) stores.change({ lostAnswers: 1 }, { store: "names", node })
+    else stores.heal()
+  })
+  cluster.start("b")
+  await cluster.ended(registering)
+  assert.strictEqual(await added("a", LAMP, 10), 2)
+})
