@@ -8,7 +8,7 @@
  */
 import { Effect, Exit, Schedule } from "effect"
 import type { Core } from "../../node/core.ts"
-import { NO_HEAD } from "../../protocol/rules/rows.ts"
+import { commitOf, isCommitInRanges, NO_HEAD } from "../../protocol/rules/rows.ts"
 import { keyOf } from "../../protocol/table/keyOf.ts"
 import { SharedResult } from "../../util/concurrency/sharedResult.ts"
 import { writeDeletion } from "../store/rowDeletion.ts"
@@ -96,7 +96,8 @@ export class UnstartedLives {
         continue
       }
       const row = yield* Effect.mapError(rows.read({ sworm, name }, undefined, parts.row), detailOf)
-      if (row !== undefined && row.head.id !== earlyRow.head.id) return
+      // The builder of an index may have amended the row, which changes its id, but not its commit.
+      if (row !== undefined && !isCommitInRanges([commitOf(earlyRow.head)], row.head)) return
       const base = rows.baseOf({ sworm, name }, row)
       const head = { ...base.head, registrations: NO_HEAD.registrations }
       const end = { epoch, registrations: [] }
