@@ -1,5 +1,5 @@
 /** Hands off all processes of a node that leaves, or of a sworm that it stops hosting. */
-import { Effect, Exit, Semaphore } from "effect"
+import { Effect, Exit } from "effect"
 import type { Kinds } from "../kinds/kind.ts"
 import { sectionOf, stayingMembers } from "../membership/memberViews.ts"
 import { Method } from "../messaging/requests/table.ts"
@@ -28,8 +28,6 @@ const CONCURRENT_MOVES = 64
  */
 const LATE_TIME_FRACTION = 0.25
 const LATE_CONCURRENT_MOVES = 1024
-/** The number of states that no other node can decode, and that are saved concurrently. */
-const CONCURRENT_ENTRUSTS = 16
 /**
  * The fraction of the memory limit above which the concurrency doesn't rise to `LATE_CONCURRENT_MOVES`, because a
  * moving process has its state in memory twice.
@@ -110,14 +108,6 @@ export const makeHandOffAll = (
   const wouldLoseState = (process: LocalProcess): boolean =>
     process.options.handoff && kinds.of(process.hosted).exit.backupOf(process) === "none"
   const { memory, nowMs, options, processes } = core.parts
-  const entrusts = Semaphore.makeUnsafe(CONCURRENT_ENTRUSTS)
-  const entrust = (process: LocalProcess): Effect.Effect<unknown> =>
-    entrusts.withPermit(
-      Effect.timeoutOption(
-        Effect.suspend(() => kinds.of(process.hosted).exit.entrust(process)),
-        options.handoffTimeoutMs
-      )
-    )
   return Effect.fnUntraced(function* (sworm?: string) {
     const beganMs = nowMs()
     const unmovable = new Map<LocalProcess, string>()
@@ -242,7 +232,8 @@ export const makeHandOffAll = (
       rejectedOffers.permanentReason(process) !== undefined ||
       (process.snapshots !== undefined && rejectedOffers.wasRefusedSince(process, beganMs))
     const refusedProcesses = new Set(isLastNode ? [] : willingProcesses.filter(isRefused))
-    const entrustIfRefused = (process: LocalProcess) => refusedProcesses.has(process) ? entrust(process) : Exit.void
+    const entrustIfRefused = (process: LocalProcess) =>
+      refusedProcesses.has(process) ? kinds.of(process.hosted).exit.entrust(process) : Exit.void
     // Replicas don't count as a backup, since one may have died unnoticed. An encoded copy of each state could exhaust a
     // full heap.
     const shouldPark = (process: LocalProcess): boolean =>

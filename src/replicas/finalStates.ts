@@ -32,7 +32,7 @@ import { awaitReplicaHandoff } from "./awaitReplicaHandoff.ts"
 import { bequeathStates, type PendingBequest } from "./bequeathStates.ts"
 import type { Heirs } from "./heirs.ts"
 import type { SnapshotSender } from "./snapshotSender.ts"
-import { replicateFinalState } from "./undecodableStates.ts"
+import { makeEntrust } from "./undecodableStates.ts"
 
 const CHECK_INTERVAL_MS = 1000
 const PARKING_WARNING = "have to stop here. This node keeps their states until they start again"
@@ -75,6 +75,7 @@ const leavingSourceOf = ({ hosts, parts }: Core, process: LocalProcess, continui
 
 /** Keeps or reports the states that closed instances leave behind. */
 export class FinalStates implements FinalStateKeeper {
+  readonly entrust: FinalStateKeeper["entrust"]
   readonly #core: Core
   readonly #table: SnapshotTable
   readonly #sender: SnapshotSender
@@ -92,6 +93,7 @@ export class FinalStates implements FinalStateKeeper {
     this.#table = table
     const { requests } = core.parts
     this.#sender = sender
+    this.entrust = makeEntrust(core, sender)
     requests.answer(Method.parked, ({ epoch, name, sworm }) => Effect.sync(() => this.take(sworm, name, epoch)))
     requests.answer(Method.bequeath, (bequest) => Effect.sync(() => ({ outcome: this.#inherit(bequest), promised: 0 })))
   }
@@ -119,10 +121,6 @@ export class FinalStates implements FinalStateKeeper {
 
   /** A passive process in memory stays where it is. */
   onPassive(): void {}
-
-  entrust(process: LocalProcess): Effect.Effect<void> {
-    return replicateFinalState(this.#core, this.#sender, process)
-  }
 
   readonly passOn: Effect.Effect<void> = Effect.suspend(() => awaitReplicaHandoff(this.#core, this.#table))
 

@@ -3,7 +3,7 @@
  * leaves, it replicates them to other nodes in encoded form. The node that takes over the name resumes from such a state, or
  * waits for a node that can (rule R4 in protocol.md).
  */
-import { Effect } from "effect"
+import { Effect, Semaphore } from "effect"
 import type { Core } from "../node/core.ts"
 import { packImage } from "../process/image/formats.ts"
 import { encodeState } from "../process/image/stateForm.ts"
@@ -14,8 +14,24 @@ import type { Snapshot } from "../protocol/rules/snapshots.ts"
 import { finalSnapshot } from "../kinds/snapshots.ts"
 import type { SnapshotSender } from "./snapshotSender.ts"
 
-/** Replicates the state of a process to other nodes, and lists those nodes in the process's claim. */
-export const replicateFinalState = (core: Core, sender: SnapshotSender, process: LocalProcess): Effect.Effect<void> => {
+/** The number of states that are encoded and sent at a time. */
+const CONCURRENCY = 16
+
+/**
+ * Returns a function that freezes a process, and saves its state. A process is frozen before it waits for the other
+ * states, since a turn that began meanwhile could wait for a process that has closed.
+ */
+export const makeEntrust = (core: Core, sender: SnapshotSender): (process: LocalProcess) => Effect.Effect<void> => {
+  const permits = Semaphore.makeUnsafe(CONCURRENCY)
+  const limited = Effect.timeoutOption(core.parts.options.handoffTimeoutMs)
+  return Effect.fnUntraced(function* (process) {
+    const frozen = yield* limited(process.lifecycle.freeze("eviction"))
+    if (frozen._tag === "Some") yield* permits.withPermit(limited(replicateFinalState(core, sender, process)))
+  })
+}
+
+/** Replicates the state of a frozen process to other nodes, and lists those nodes in the process's claim. */
+const replicateFinalState = (core: Core, sender: SnapshotSender, process: LocalProcess): Effect.Effect<void> => {
   const { node } = core.parts
   const { name, snapshots, sworm } = process
   const replicateTo = (section: SectionId, snapshot: Snapshot): Effect.Effect<boolean> => {
@@ -23,7 +39,7 @@ export const replicateFinalState = (core: Core, sender: SnapshotSender, process:
     const isReplicated = Effect.map(sender.send(section, sending), ({ outcome }) => outcome === "kept")
     return Effect.orElseSucceed(isReplicated, () => false)
   }
-  const replicate = Effect.gen(function* () {
+  return Effect.gen(function* () {
     const claim = core.names.entry(sworm, name)?.claim
     const image = process.image.capture()
     const encoded = encodeState(process.type, image)
@@ -49,5 +65,4 @@ export const replicateFinalState = (core: Core, sender: SnapshotSender, process:
     const change = { _tag: "Replicated", replicas: { epoch, seq: snapshot.seq, nodes, after: superseded } } as const
     core.names.apply(sworm, name, { _tag: "Change", change })
   })
-  return Effect.andThen(process.lifecycle.freeze("eviction"), replicate)
 }

@@ -5,7 +5,8 @@ import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import { TestCluster } from "@sworm/sworm/testing"
 
-const Locker = Process.make("Locker", { state: Schema.Int, protocol: [Rpc.make("Add", { success: Schema.Int })] })
+const lockerOptions = { state: Schema.Int, protocol: [Rpc.make("Add", { success: Schema.Int })] } as const
+const Locker = Process.make("Locker", lockerOptions)
 class Lockers extends Sworm.Service<Lockers>()("Lockers", { processes: [Locker] }) {}
 const programWith = (init: Effect.Effect<number>) =>
   Layer.provide(
@@ -47,3 +48,35 @@ it.each(Object.entries(badPrograms))(
       expect(yield* addToAll).toEqual(names.map(() => 2))
     })
 )
+
+it("no turn begins while a leaving node saves the states that no other node can start", () => {
+  const Relay = Process.make("Locker", { ...lockerOptions, snapshot: false })
+  class Relays extends Sworm.Service<Relays>()("Lockers", { processes: [Relay] }) {}
+  const many = Array.from({ length: 100 }, (_, at) => `locker-${at}`)
+  let own: typeof Relays.Service
+  let closed: string | undefined
+  // The first process that closes casts to the others, whose turns would then wait for the closed one.
+  const relays = Relays.toLayer(Relay, {
+    init: () => Relays.useSync((relays) => (own = relays, 0)),
+    stop: (_, { name }) => {
+      const receivers = closed === undefined ? many.slice(0, 60) : []
+      closed ??= name
+      return Effect.ignore(Effect.forEach(receivers, (receiver) => own.cast(Relay, receiver, "Add")))
+    },
+    handlers: {
+      Add: (_, { state }) =>
+        Effect.andThen(
+          closed === undefined ? Effect.void : Effect.ignore(own.client(Relay, closed).Add()),
+          Ref.updateAndGet(state, (n) => n + 1)
+        )
+    }
+  })
+  return TestCluster.run(Layer.provide(Relays.layer, relays), { nodes: ["a"], database: false }, function* (cluster) {
+    const addToAll = (node: string) =>
+      Effect.forEach(many, (name) => cluster.client(Lockers, node).ensure(Locker, name, {}).Add(), { concurrency: 100 })
+    yield* addToAll("a")
+    for (const node of "bc") yield* cluster.add(node, { program: badPrograms["can't decode the state"] })
+    yield* Effect.all([cluster.advance("5 seconds"), cluster.stop("a"), cluster.add("d", { program: good })])
+    expect(yield* addToAll("d")).toEqual(many.map(() => 2))
+  })
+})
