@@ -19,7 +19,7 @@ const watchOn = Effect.fnUntraced(
   }
 )
 
-describe.each(variants(["postgres", "gossip"] as const))("a watch on %s", (backend) => {
+describe.each(variants(["postgres", "gossip", "etcd"] as const))("a watch on %s", (backend) => {
   it.each([0, 5000])(
     "reports the deletion of a sleeper by its first call, to a reader that needs %i ms",
     (readingMs) =>

@@ -31,7 +31,7 @@ it("a snapshot is a backup only if its holder survives", () => {
   })
   const survivors = (replica: string) => {
     const core = stub<Core>({
-      parts: { requests: { answer: () => {} }, node: { section: "self" } },
+      parts: { requests: { answer: () => {} }, node: { section: "self" }, options: {} },
       hosts: { of: () => [{ section: replica }] },
       names: { extras: () => ({ replicas: { epoch: 1, nodes: [replica] } }) }
     })
