@@ -52,3 +52,16 @@ it.effect("failures count against a node until it restarts, and being busy doesn
     present[0] = { id: "a", boot: 2 }
     expect([offers.rejectingMembers(process), offers.hasFailedToAcquire(process, "a")]).toEqual([[], false])
   }))
+
+it.effect("a leave counts only the refusals since its beginning, and silence is no refusal", () =>
+  Effect.gen(function* () {
+    const [{ offers }, { nowMs }] = [yield* setUp, yield* timeParts]
+    offers.record(process, a, "Refused", "")
+    yield* TestClock.adjust(1)
+    const beganMs = nowMs()
+    offers.record(process, b, "Unreachable", "")
+    expect(offers.wasRefusedSince(process, beganMs)).toBe(false)
+    offers.record(process, a, "Refused", "")
+    offers.clear()
+    expect(offers.wasRefusedSince(process, beganMs)).toBe(true)
+  }))
