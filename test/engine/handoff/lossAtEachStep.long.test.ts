@@ -1,3 +1,4 @@
+// Nightly only.
 // Moves whose source, target or both are lost at each step: one copy runs afterwards, with everything acknowledged if its
 // type asks for that, and each call is executed at most once and in order.
 import { describe, it } from "@effect/vitest"

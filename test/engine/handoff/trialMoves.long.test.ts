@@ -1,3 +1,4 @@
+// Nightly only.
 /** Tests that rebalancing risks one process of a type if the old instances have to close first. */
 import { Process, Sworm } from "@sworm/sworm"
 import * as Observe from "@sworm/sworm/observe"

@@ -1,3 +1,4 @@
+// Nightly only.
 // Hundreds of open names of a live query take turns at a source that is slow, has a pool, or hangs.
 import { assert, describe } from "@effect/vitest"
 import { Effect, Fiber } from "effect"

@@ -1,0 +1,12 @@
+// Nightly only.
+import { it } from "vitest"
+import { Placement } from "@sworm/sworm"
+import { TestCluster } from "@sworm/sworm/testing"
+import { TIMEOUT_MS } from "../engine/support.ts"
+import { runOrdinaryWeek } from "./ordinaryWeek.ts"
+
+it.each(TestCluster.backends)(
+  "a cluster on %s with `keepMajority` survives an ordinary week",
+  (backend) => runOrdinaryWeek(backend, Placement.keepMajority()),
+  TIMEOUT_MS
+)
