@@ -4,6 +4,7 @@ import { Rpc } from "effect/rpc"
 import { parseArgs } from "node:util"
 import { Membership, Process, Sworm } from "@sworm/sworm"
 import * as Setup from "@sworm/sworm/setup"
+import { nodeInternalsOf } from "../../src/services/inspection/nodeInternals.ts"
 import { type CommandsOf, Quiet, runUntilStopped, serve } from "./commands.ts"
 
 export type Settings = Pick<Setup.SetupOptions, "listen" | "observe" | "peers" | "secret" | "tls">
@@ -39,6 +40,14 @@ const main = Effect.gen(function* () {
     membership: () =>
       Effect.map(membership.members, (members) => members.map(({ id, status, synced }) => ({ id, status, synced }))),
     hosts: () => Effect.map(lists.explain("nobody"), ({ candidates }) => candidates.map(({ node }) => node)),
+    /** Whether this node counts a member as dead, and no dead member has a vote. */
+    hasOutvoted: (id: string) =>
+      Effect.map(
+        membership.members,
+        (members) =>
+          !members.some((member) => member.id === id && member.status !== "dead") &&
+          nodeInternalsOf(membership)!.deadVoters().length === 0
+      ),
 
     append: ({ name, value }: { readonly name: string; readonly value: string }) =>
       lists.ensure(List, name, {}).Append({ value }),

@@ -80,6 +80,8 @@ needing(onNode).live(
       for (const [victim, rest] of [["c", "abde"], ["d", "abe"], ["e", "ab"]] as const) {
         yield* machines.node(victim).kill
         yield* allRunOn(rest)
+        // The failover can end before the voters have changed.
+        yield* waitUntil(`"${victim}" has lost its vote`, machines.node("a").ask("hasOutvoted", victim))
       }
       for (const id of "cde") yield* restart(id)
       yield* heal
