@@ -1,6 +1,6 @@
 /** Creates backups of a store's SQLite file while nodes are using it. */
 import { Effect, type Scope } from "effect"
-import { access, open, rename, rm } from "node:fs/promises"
+import { access, open, realpath, rename, rm } from "node:fs/promises"
 import { dirname, resolve } from "node:path"
 import process from "node:process"
 import { SnapshotStoreError } from "../../src/SwormError.ts"
@@ -48,10 +48,10 @@ export const backup = (options: BackupOptions): Effect.Effect<BackupContent, Sna
     Effect.tryPromise({ try: work, catch: (error) => errorOf(`cannot write ${copy}: ${String(error)}`) })
   const exists = (path: string) => Effect.promise(() => access(path).then(() => true, () => false))
   const write = Effect.gen(function* () {
-    yield* tryWriting(() => createEmpty(partialPath))
+    const target = yield* tryWriting(() => createEmpty(partialPath))
     yield* Effect.scoped(Effect.flatMap(
       openExisting(file, [], STEP_MS_MAX),
-      (store) => store.read({ sql: "VACUUM INTO ?", params: [partialPath] })
+      (store) => store.read({ sql: "VACUUM INTO ?", params: [target] })
     ))
     const content = yield* Effect.scoped(verifyAndCount(partialPath))
     yield* tryWriting(() => publish(partialPath, copy))
@@ -71,11 +71,15 @@ export const backup = (options: BackupOptions): Effect.Effect<BackupContent, Sna
 const isFileOfStore = (store: string, path: string): boolean =>
   ["", "-wal", "-shm", "-journal", LOCK_FILE_SUFFIX].some((suffix) => resolve(store + suffix) === resolve(path))
 
-/** Creates the file with restricted permissions before SQLite fills it, so that other users can never read it. */
-const createEmpty = async (path: string): Promise<void> => {
+/**
+ * Creates the file with restricted permissions before SQLite fills it, so that other users can never read it. Returns its
+ * real path, since SQLite follows no symbolic link on Deno.
+ */
+const createEmpty = async (path: string): Promise<string> => {
   // An earlier backup that was killed may have left this file behind.
   await rm(path, { force: true })
   await (await open(path, "wx", FILE_MODE)).close()
+  return realpath(path)
 }
 
 const verifyAndCount = (path: string): Effect.Effect<BackupContent, SnapshotStoreError, Scope.Scope> =>

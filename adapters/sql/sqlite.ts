@@ -3,7 +3,7 @@ import { Effect, type Scope } from "effect"
 import { randomUUID } from "node:crypto"
 import { existsSync, writeFileSync } from "node:fs"
 import { link, mkdir, realpath, rm, writeFile } from "node:fs/promises"
-import { dirname, join, resolve } from "node:path"
+import { dirname, join } from "node:path"
 import { Worker } from "node:worker_threads"
 import type { SnapshotStoreError } from "../../src/SwormError.ts"
 import { checkRuntime } from "../../src/util/runtime.ts"
@@ -73,8 +73,8 @@ export const openExisting = (
   Effect.gen(function* () {
     // A program can open a store without a node, and an old Deno would truncate the integers that it reads.
     yield* Effect.orDie(checkRuntime)
-    // The path is made absolute, since SQLite gives some names a special meaning, such as ":memory:".
-    const file = resolve(path)
+    // SQLite gives some relative names a special meaning, such as ":memory:", and on Deno it follows no symbolic link.
+    const file = yield* tryOnFile(path, (path) => realpath(path))
     const toStoreError = (failure: Failure): SnapshotStoreError => storeError(file, failure)
     const thread = yield* Effect.acquireRelease(
       // Node's permission model can forbid threads.
@@ -93,7 +93,7 @@ export const openExisting = (
           SnapshotStoreError
         >,
       lockForNode: Effect.fnUntraced(function* (isStandalone: boolean) {
-        const lockFile = (yield* tryOnFile(file, (file) => realpath(file))) + LOCK_FILE_SUFFIX
+        const lockFile = file + LOCK_FILE_SUFFIX
         yield* tryOnFile(lockFile, createIfMissing)
         const response = thread.request({ lockForNode: { lockFile, isStandalone } })
         return (yield* Effect.mapError(response, (failure) => storeError(lockFile, failure))) === true

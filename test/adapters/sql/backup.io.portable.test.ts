@@ -1,6 +1,6 @@
 import { expect, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
-import { readdirSync, writeFileSync } from "node:fs"
+import { readdirSync, symlinkSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { Memory } from "@sworm/sworm"
 import * as Sql from "@sworm/sworm/sql"
@@ -28,6 +28,16 @@ it.live(
     }),
   60_000
 )
+
+it.live("a store and its backup can be in a folder behind a symbolic link", () =>
+  Effect.gen(function* () {
+    const [folder, link] = [yield* temporary, join(yield* temporary, "current")]
+    symlinkSync(folder, link, "junction")
+    const file = join(link, "db")
+    yield* Effect.scoped(Layer.build(Sql.layerSqlite({ file })))
+    expect(yield* backup({ file, copy: join(link, "copy") })).toMatchObject({ names: 0 })
+    expect(readdirSync(folder)).toContain("copy")
+  }))
 
 it.live.each([
   { file: "missing", copy: "copy", problem: "there is no" },
