@@ -37,7 +37,7 @@ const Environment = Layer.mergeAll(
 )
 
 /** Runs the command with the given command-line arguments, and returns the exit code. */
-export const main = (args: ReadonlyArray<string>, version = "0.8.0"): Effect.Effect<number> =>
+export const main = (args: ReadonlyArray<string>, version = "0.9.0"): Effect.Effect<number> =>
   checkRuntime.pipe(
     Effect.mapError(({ message }) => new CommandError({ message, code: ExitCode.refused })),
     Effect.andThen(Command.runWith(sworm, { version })(args)),

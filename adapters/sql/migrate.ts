@@ -6,7 +6,7 @@ import { SnapshotStoreError } from "../../src/SwormError.ts"
 import { isInRealTime } from "../../src/util/pacing/scheduler.ts"
 import type { Database } from "./database.ts"
 import { isDenied, isLocked, isTimedOut } from "./errors.ts"
-import { addOwners, prepareTables, type Tables, VERSION, withoutParams } from "./tables.ts"
+import { addOwners, OWNERS_VERSION, prepareTables, type Tables, VERSION, withoutParams } from "./tables.ts"
 
 /**
  * Migrates the tables in one transaction, unless a node of an older release still uses them. In that case the tables stay
@@ -15,11 +15,12 @@ import { addOwners, prepareTables, type Tables, VERSION, withoutParams } from ".
 export const migrate = Effect.fnUntraced(function* (
   database: Database,
   tables: Tables,
+  foundVersion: number,
   store: SnapshotStore
 ): Effect.fn.Return<void, SnapshotStoreError> {
   // Other programs renew their heartbeat in real time, so a virtual clock can't wait for them.
   if (isInRealTime(yield* Effect.context<never>())) yield* requireNoOtherRelease(store)
-  const migrated = yield* Effect.result(migrateTables(database, tables))
+  const migrated = yield* Effect.result(migrateTables(database, tables, foundVersion))
   // The transaction fails if another node has added the columns first.
   if (migrated._tag === "Success" || (yield* prepareTables(database, tables)).neededVersion === VERSION) return
   return yield* migrated.failure
@@ -29,10 +30,11 @@ export const migrate = Effect.fnUntraced(function* (
 export const migrateTables = (
   database: Database,
   tables: Tables,
+  foundVersion: number,
   neededVersion = VERSION
 ): Effect.Effect<unknown, SnapshotStoreError> => {
   const statements = [
-    ...addOwners(tables, database.dialect),
+    ...foundVersion < OWNERS_VERSION ? addOwners(tables, database.dialect) : [],
     `UPDATE ${tables.about} SET value = '${VERSION}' WHERE key = 'version'`,
     `UPDATE ${tables.about} SET value = '${neededVersion}' WHERE key = 'neededVersion'`
   ]

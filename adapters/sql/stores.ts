@@ -10,7 +10,7 @@ import { withImports } from "./import/withImports.ts"
 import { migrate } from "./migrate.ts"
 import { makeNames } from "./nameStore.ts"
 import { makeSnapshots } from "./snapshotStore.ts"
-import { MustExist, prepareTables, tablesOf, VERSION } from "./tables.ts"
+import { MustExist, OWNERS_VERSION, prepareTables, tablesOf, VERSION } from "./tables.ts"
 
 export const DEFAULT_PREFIX = "sworm_"
 
@@ -22,13 +22,13 @@ export const makeStores = (
 ): Effect.Effect<Context.Context<SnapshotStore>, SnapshotStoreError, Scope.Scope> =>
   Effect.gen(function* () {
     const { id, neededVersion } = yield* prepareTables(database, tablesOf(prefix, schema))
-    const [isOld, isTool] = [neededVersion < VERSION, yield* MustExist]
-    const tables = { ...tablesOf(prefix, schema), hasOwners: !(isOld && isTool) }
+    const isTool = yield* MustExist
+    const tables = { ...tablesOf(prefix, schema), hasOwners: neededVersion >= OWNERS_VERSION || !isTool }
     const queue = new GroupCommit(database)
     yield* queue.run
     const names = makeNames(database, queue, tables, id)
     const snapshots = makeSnapshots(database, queue, tables, names)
-    if (isOld && !isTool) yield* migrate(database, tables, snapshots)
+    if (neededVersion < VERSION && !isTool) yield* migrate(database, tables, neededVersion, snapshots)
     const insert = makeInsert(queue, tables, database.dialect)
     return Context.make(SnapshotStore, yield* withImports(snapshots, insert, imports))
   })

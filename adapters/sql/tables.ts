@@ -19,8 +19,11 @@ import {
 } from "./privileges.ts"
 import { revokeWebGrants, webGrantsSql } from "./webRoles.ts"
 
-/** Version 3 adds the owners of names. The versions 1 and 2 have the same tables, which their nodes can't share. */
-export const VERSION = 3
+/** The version rises with each release that locks out the nodes of earlier releases, even if the tables stay the same. */
+export const VERSION = 4
+
+/** The first version whose tables have the owners of names. */
+export const OWNERS_VERSION = 3
 
 /** This offset is added to `neededVersion` while `sworm copy` fills the tables, so that every release rejects them. */
 export const INCOMPLETE = 1_000_000

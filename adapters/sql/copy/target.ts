@@ -10,7 +10,7 @@ import { Effect } from "effect"
 import { SnapshotStoreError } from "../../../src/SwormError.ts"
 import type { Database, Statement } from "../database.ts"
 import { migrateTables } from "../migrate.ts"
-import { INCOMPLETE, prepareTables, type Tables, VERSION } from "../tables.ts"
+import { INCOMPLETE, OWNERS_VERSION, prepareTables, type Tables, VERSION } from "../tables.ts"
 import { type ColumnKind, type CopiedRow, layouts, readAboutTable, StoreTable } from "./rows.ts"
 
 /** The value of the key `copy` in the metadata table `about` once the copy is complete. */
@@ -55,10 +55,10 @@ export class CopyTarget {
     this.#database = database
     this.#aboutTable = tables.about
     this.#neededVersion = Math.max(VERSION, version)
-    this.#migrate = version < VERSION ? migrateTables(database, tables, INCOMPLETE + VERSION) : Effect.void
+    this.#migrate = version < VERSION ? migrateTables(database, tables, version, INCOMPLETE + VERSION) : Effect.void
     this.#guardRow = copyToken === COMPLETE ? ["id", about.get("id")!] : ["copy", copyToken]
     this.isComplete = copyToken === COMPLETE && about.get("id") === id
-    const hasOwners = version >= VERSION || !this.isComplete
+    const hasOwners = version >= OWNERS_VERSION || !this.isComplete
     this.tables = layouts.map((layout) => new StoreTable(database, { ...tables, hasOwners }, layout))
   }
 

@@ -33,7 +33,7 @@ export interface StoreHeartbeat {
  * The stored name of the backend ends with this suffix. A node refuses to start beside any other name than its own, so
  * the suffix also keeps out the nodes of releases that can't be in one cluster with this one.
  */
-const PROTOCOL_SUFFIX = " (protocol 8)"
+const PROTOCOL_SUFFIX = " (protocol 9)"
 
 export const heartbeatAge = (heartbeat: StoreHeartbeat | undefined, wallMs: number): number =>
   heartbeat === undefined ? Infinity : Math.abs(wallMs - heartbeat.atMs)

@@ -69,7 +69,7 @@ itVirtual(
       const store = SnapshotStore.makeMemory()
       yield* write(store, gossip)
       const stored = JSON.parse(new TextDecoder().decode(yield* store.get(...HEARTBEAT_KEY)))
-      expect(stored.backend).toBe("gossip (protocol 8)")
+      expect(stored.backend).toBe("gossip (protocol 9)")
       yield* store.put(...HEARTBEAT_KEY, new TextEncoder().encode(JSON.stringify({ ...stored, ...gossip })))
       expect(yield* readHeartbeat(store)).toMatchObject({ node: "other", backend: undefined })
     })
