@@ -10,12 +10,12 @@ import { Exit, type Stream, type Tracer } from "effect"
 import type { Headers } from "effect/http"
 import { labelOf, type Message } from "../../model/hosted/hostedSworm.ts"
 import { whyUnknownMessage } from "../../model/hosted/typeMismatches.ts"
+import { copyData } from "../../model/schemas/copyData.ts"
 import { droppedFields, NO_FIELDS, whyUnknownFields } from "../../model/schemas/droppedFields.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { type Envelope, NO_CHAIN } from "../../process/messages/envelope.ts"
 import { receiveBatch } from "../../process/messages/mailbox.ts"
 import { exitForCaller, wasCallUndelivered, wasShed } from "../../process/messages/notRunErrors.ts"
-import { fixEncodedResponse } from "../../process/messages/waitingResponse.ts"
 import { findViewMessage, whyUnknownView } from "../../process/views/viewMessages.ts"
 import { CallTable, type MovedCall } from "../../protocol/rules/calls.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
@@ -193,9 +193,7 @@ export class CallDelivery {
         if (recorded?.exit === exit) return recorded.call
         const isStream = message.isStream && Exit.isSuccess(exit)
         const outcome = exitForCaller(exit, envelope.refusal)
-        const reply = isStream
-          ? [Frame.STREAM, null]
-          : fixEncodedResponse(this.#encodeResponse(process, message, caller, outcome))
+        const reply = isStream ? [Frame.STREAM, null] : this.#encodeResponse(process, message, caller, outcome)
         recorded = { exit: outcome, call: { caller, seq, deadlineMs: forwarded.deadlineMs, reply } }
         return recorded.call
       },
@@ -330,7 +328,8 @@ export class CallDelivery {
     if (code === "Encoding") {
       this.#logUnsendable(process, message, caller, describeUndeclaredError(answer, exit) ?? detail)
     }
-    return answer
+    // The response is remembered for retries, and must not share a value of `Schema.Json` with the state meanwhile.
+    return [answer[0], copyData(answer[1])]
   }
 
   /**

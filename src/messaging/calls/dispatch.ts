@@ -2,7 +2,6 @@
 import { Clock, type Context, Effect, Exit, Fiber, type Scope, Stream, type Tracer } from "effect"
 import { type Callee, DEFAULT_TIMEOUT_MS, type Dispatch, type EnsuredCallee } from "../../Dispatch.ts"
 import type { Message } from "../../model/hosted/hostedSworm.ts"
-import { describeInvalidPayload } from "../../model/schemas/errorMessages.ts"
 import { type CallingProcess, CurrentProcess } from "../../process/currentProcess.ts"
 import type { LoadMonitor } from "../../process/load/loadMonitor.ts"
 import { borrowSpan, inSenderSpan, isTraced } from "../../process/load/tracing.ts"
@@ -35,6 +34,7 @@ import { DroppedCasts, type OnDropped } from "./droppedCasts.ts"
 import { currentHeaders } from "./headers.ts"
 import { LocalMessages, withLocalMessageChecks } from "./localMessageChecks.ts"
 import type { Locator } from "./locator.ts"
+import { makePayload } from "./payloads.ts"
 import { CallReceiver } from "./receiver.ts"
 import { RecentCasts } from "./recentCasts.ts"
 import type { RoutingParts } from "./routingParts.ts"
@@ -243,12 +243,9 @@ export const make = Effect.fnUntraced(function* (
     const { name, sworm } = to
     const rejection = message.isStream ? rejectsStream(name) : undefined
     if (rejection !== undefined) return Exit.fail(rejection)
-    let payload: unknown
-    try {
-      payload = message.make(input)
-    } catch (error) {
-      return Exit.fail(invalidPayloadError(name, message, input, error))
-    }
+    const made = makePayload(name, message, input)
+    if (made._tag === "Failure") return made
+    const payload = made.value
     const callee = message.middleware === undefined ? to : { ...to, headers: currentHeaders(message) }
     const fiber = Fiber.getCurrent()!
     const process = processOf(fiber)
@@ -274,7 +271,7 @@ export const make = Effect.fnUntraced(function* (
   const makeDirectDispatch = (call: typeof begin): Pick<Dispatch, "call" | "cast"> => ({
     call: (callee, message, input) => immediate(call, callee, message, input),
     cast: (sworm, name, message, input, publication) =>
-      Effect.try({ try: () => message.make(input), catch: (error) => invalidPayloadError(name, message, input, error) })
+      Effect.suspend(() => makePayload(name, message, input))
         .pipe(
           Effect.tap(() => outputGateOf(name, timeoutMs) ?? Exit.void),
           Effect.flatMap((payload) => {
@@ -347,7 +344,3 @@ export const make = Effect.fnUntraced(function* (
     })
   }
 })
-
-/** The error of a payload that its schema does not accept. */
-const invalidPayloadError = (name: string, message: Message, input: unknown, error: unknown): CallError =>
-  notRun(name, "Encoding", describeInvalidPayload(message, input, error))

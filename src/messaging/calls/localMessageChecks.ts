@@ -1,12 +1,13 @@
 /**
- * Checks messages between the processes of one node. A message to another node is encoded, so an invalid message fails,
- * and the receiver gets a copy. A local message is passed by reference, which takes a tenth of the time. But a program
- * that is tested on one node should already reveal what would happen in a cluster.
+ * Checks messages between the processes of one node. A message to another node is encoded, so an invalid message fails.
+ * A local message is only copied, which takes a fraction of the time, and lets values pass that can't be encoded. But a
+ * program that is tested on one node should already reveal what would happen in a cluster.
  */
 import { Context, Effect, Exit, Stream } from "effect"
 import type { Dispatch } from "../../Dispatch.ts"
 import { labelOf, type Message, type PlainCodec } from "../../model/hosted/hostedSworm.ts"
 import { describeDifference } from "../../model/schemas/roundTripDifferences.ts"
+import { copyValue } from "../../process/messages/copiedValues.ts"
 import { notRun, wasCallUndelivered } from "../../process/messages/notRunErrors.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
 import { CallError } from "../../SwormError.ts"
@@ -19,8 +20,8 @@ import { type Report, type SendableChecks, withSendableChecks } from "./sendable
 /**
  * How messages are passed within a node.
  *
- * - `"direct"`: by reference.
- * - `"checked"`: by reference, with a warning if a message would be rejected or changed on its way to another node. The
+ * - `"direct"`: as a copy.
+ * - `"checked"`: as a copy, with a warning if a message would be rejected or changed on its way to another node. The
  *   first hundred messages with each tag are checked, and each tag gets at most one warning.
  * - `"encoded"`: encoded and decoded, as if sent to another node. This mode is for tests.
  */
@@ -44,7 +45,7 @@ interface CheckFunctions {
   readonly sendable: (SendableChecks & { readonly maxFrameBytes: number }) | undefined
 }
 
-/** Wraps `direct`, which passes messages by reference, with the checks of the given mode. */
+/** Wraps `direct`, which passes copies of messages, with the checks of the given mode. */
 export const withLocalMessageChecks = (
   mode: LocalMessages,
   direct: MessageDispatch,
@@ -149,7 +150,7 @@ const withChecks = (direct: MessageDispatch, { isHere, sendable, warn }: CheckFu
     message.unchecked = 0
     const problem = changed === undefined ? `refused: ${describe(exit)}` : `changed: in its ${part}, ${changed}`
     const text = `On its way to another node "${labelOf(message)}" of "${message.type}" would be ${problem}`
-    warn(`${message.type} ${message.tag}`, `${text}. Within this node it is delivered unchanged`)
+    warn(`${message.type} ${message.tag}`, `${text}. Within this node it is delivered`)
   }
   const checkResponse = (message: Message, exit: Exit.Exit<unknown, unknown>): void => {
     if (exit._tag === "Success") {
@@ -161,7 +162,7 @@ const withChecks = (direct: MessageDispatch, { isHere, sendable, warn }: CheckFu
   }
   const checkPayload = (message: Message, input: unknown): void => {
     message.unchecked = Math.max(0, (message.unchecked ?? 0) - 1)
-    const constructed = catchAsFailure(() => Exit.succeed(message.make(input)))
+    const constructed = catchAsFailure(() => copyValue(message.payload, message.make(input)))
     if (constructed._tag === "Success") check(message, "payload", message.payload, constructed.value)
   }
   return {

@@ -1,5 +1,8 @@
-/** Payloads of calls and casts, as frames carry them. */
+/** Payloads of calls and casts, as handlers get them and as frames carry them. */
 import { Exit } from "effect"
+import type { Message } from "../../model/hosted/hostedSworm.ts"
+import { describeInvalidPayload } from "../../model/schemas/errorMessages.ts"
+import { copyValue } from "../../process/messages/copiedValues.ts"
 import { notRun } from "../../process/messages/notRunErrors.ts"
 import { exceedsFrame } from "../../protocol/wire/callFrames.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
@@ -14,10 +17,20 @@ const HEADER_BYTES = 4096
 /** A call or a cast, as its sender makes it. */
 export type CallOrCast = Pick<OutgoingCall, "headers" | "message" | "payload" | "span">
 
-type EncodedPayload = Exit.Success<unknown> | Exit.Failure<never, CallError>
+type CheckedPayload = Exit.Success<unknown, never> | Exit.Failure<never, CallError>
+
+/** Validates the input of a call or a cast, and copies it, so that the sender may change its objects afterwards. */
+export const makePayload = (name: string, message: Message, input: unknown): CheckedPayload => {
+  try {
+    const copy = copyValue(message.payload, message.make(input))
+    return copy._tag === "Success" ? copy as Exit.Success<unknown> : encodingFailure(name, describe(copy))
+  } catch (error) {
+    return encodingFailure(name, describeInvalidPayload(message, input, error))
+  }
+}
 
 /** Encodes a payload, and checks that it fits a frame together with the headers. */
-export const encodePayload = (name: string, outgoing: CallOrCast, maxFrameBytes: number): EncodedPayload => {
+export const encodePayload = (name: string, outgoing: CallOrCast, maxFrameBytes: number): CheckedPayload => {
   const { headers, message, payload } = outgoing
   const encoded = message.payload.encode(payload)
   if (encoded._tag === "Failure") return encodingFailure(name, describe(encoded))
@@ -30,5 +43,5 @@ export const encodePayload = (name: string, outgoing: CallOrCast, maxFrameBytes:
   return encodingFailure(name, exceedsFrame(what, bytes, maxFrameBytes))
 }
 
-const encodingFailure = (name: string, detail: string): EncodedPayload =>
+const encodingFailure = (name: string, detail: string): CheckedPayload =>
   Exit.fail(notRun(name, "Encoding", detail)) as Exit.Failure<never, CallError>

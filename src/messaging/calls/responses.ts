@@ -1,6 +1,7 @@
 /** Responses to calls, as frames carry them. */
 import { Exit } from "effect"
 import type { Message } from "../../model/hosted/hostedSworm.ts"
+import { UNDECLARED_ERROR } from "../../process/messages/copiedValues.ts"
 import * as Frame from "../../protocol/wire/callFrames.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
 import { type CallCode, CallError } from "../../SwormError.ts"
@@ -18,9 +19,6 @@ export const encodeReply = (seq: number, kind: number, value: unknown): Uint8Arr
     return msgpack.encode([Frame.REPLY, seq, Frame.CALL_ERROR, ["Encoding", String(error)]])
   }
 }
-
-const UNDECLARED_ERROR = ". The handler has failed with an error that doesn't fit its message. Catch the error, " +
-  "or add its schema to the option error of Rpc.make. The handler's node logs the original error"
 
 const responseOf = (kind: number, encoded: Exit.Exit<unknown, unknown>, advice = ""): Frame.EncodedResponse =>
   encoded._tag === "Success" ? [kind, encoded.value] : [Frame.CALL_ERROR, ["Encoding", describe(encoded) + advice]]

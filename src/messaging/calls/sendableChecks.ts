@@ -1,6 +1,6 @@
 /**
  * Makes the result of a test independent of where its processes run: a value that can't be sent to another node fails
- * within a node, too. All other local values are still passed by reference, as in production.
+ * within a node, too. All other local values are copied, as in production.
  */
 import { Context, Effect, Exit, Stream } from "effect"
 import type { Dispatch } from "../../Dispatch.ts"

@@ -2,7 +2,8 @@
 import { Schema, SchemaAST } from "effect"
 import { ARGUMENT_ORDER, isProcessType } from "../../model/hosted/typeMismatches.ts"
 import { InvalidInput } from "../../SwormError.ts"
-import { codecOf, plainCodec } from "../../model/schemas/plainCodec.ts"
+import { copyData } from "../../model/schemas/copyData.ts"
+import { codecOf, plainCodec, unshared } from "../../model/schemas/plainCodec.ts"
 import { describe } from "../../util/describe.ts"
 import { orUndefined } from "../../util/orUndefined.ts"
 
@@ -101,11 +102,11 @@ export interface SwormMetadata {
   readonly decode: (data: unknown) => unknown
 }
 
-const schemalessMetadata: SwormMetadata = { encode: (metadata) => metadata, decode: (data) => data }
+const schemalessMetadata: SwormMetadata = { encode: copyData, decode: copyData }
 
 export const makeMetadata = (schema: Schema.Top | undefined): SwormMetadata => {
   if (schema === undefined) return schemalessMetadata
-  const codec = plainCodec(schema)
+  const codec = unshared(plainCodec(schema))
   return {
     encode: (metadata) => {
       if (metadata === undefined) return undefined
@@ -121,4 +122,4 @@ export const makeMetadata = (schema: Schema.Top | undefined): SwormMetadata => {
 }
 
 export const decodeEntry = <E extends { readonly metadata: unknown }>({ decode }: SwormMetadata, entry: E): E =>
-  decode === schemalessMetadata.decode ? entry : { ...entry, metadata: decode(entry.metadata) }
+  entry.metadata === undefined ? entry : { ...entry, metadata: decode(entry.metadata) }

@@ -71,6 +71,7 @@ const codecWritingVersion = (
   const downSteps = steps.slice(written).map(({ down }) => down).reverse()
   return {
     schema: all[written - 1]!.schema,
+    copy: all.at(-1)!.copy,
     versions: {
       all,
       written,

@@ -33,6 +33,7 @@ import { UNMEASURED } from "../../util/pacing/pacer.ts"
 import { repeatWhile } from "../../util/time/pollingLoops.ts"
 import { type CallingProcess, CurrentProcess } from "../currentProcess.ts"
 import type { InheritedState } from "../image/image.ts"
+import { copyValue } from "../messages/copiedValues.ts"
 import { POLL_MS } from "../messages/explicitCommits.ts"
 import { errorForCaller } from "../messages/notRunErrors.ts"
 import { ImmediateWriter, type StreamWriter } from "../messages/streamWriter.ts"
@@ -171,8 +172,15 @@ export class ProcessCode {
     this.#isSelfIncomplete = false
     // A snapshot of a type without a state has only timers and responses, so the value of `init` counts.
     const inheritsState = handoff !== undefined && (process.type.hasState || handoff.state !== undefined)
-    process.image.start(inheritsState ? handoff : { ...handoff, state: exit.value })
+    process.image.start(inheritsState ? handoff : { ...handoff, state: this.#ownCopyOf(exit.value) })
     return Exit.void
+  }
+
+  /** Copies the result of `init`, which may be a constant. The first snapshot reports a state that doesn't fit its schema. */
+  #ownCopyOf(state: unknown): unknown {
+    const { type } = this.#process
+    const copy = type.hasState ? copyValue(type.state, state) : undefined
+    return copy?._tag === "Success" ? copy.value : state
   }
 
   #init(

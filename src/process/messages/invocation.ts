@@ -15,7 +15,7 @@ import { inHandlerSpan } from "../load/tracing.ts"
 import type { OwnerOf } from "../owner.ts"
 import { runReadOnlyHandler } from "../state/collectionReaders.ts"
 import { withIndexCheck } from "../state/indexKeyCheck.ts"
-import { checkForMutation, stateToRead } from "../state/stateMisuseChecks.ts"
+import { stateToRead } from "../state/stateMisuseChecks.ts"
 import type { TimerScheduler } from "../timers/timerScheduler.ts"
 import { callError, type Envelope, isRead, NO_CHAIN, rejectInTurn } from "./envelope.ts"
 import { ExplicitCommit } from "./explicitCommits.ts"
@@ -66,11 +66,6 @@ const inTurn = (process: InvokedProcess, envelope: Envelope): InvocationEffect =
       return rejectInTurn(envelope, notRun(process.name, "Encoding", `its payload ${nestingError}`))
     }
     envelope.turn = process.image.beginTurn()
-    // The check for in-place mutations is skipped while `run` is active. `run` shares the objects of the state by
-    // design, and a rollback leaves its mutations in place.
-    if (process.isAtomic && !process.hasRun && process.image.stored !== undefined) {
-      checkForMutation(process.type, envelope.turn)
-    }
   }
   if (envelope.firing !== undefined && !process.timerScheduler.beginsFiring(envelope)) return Exit.void
   const isReader = isRead(envelope) && !message.isStream && hasCollections(process.type)

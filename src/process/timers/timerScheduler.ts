@@ -7,6 +7,7 @@
  * and doesn't survive a restart. The timer fires again instead.
  */
 import { Cause, Duration, Effect, Exit } from "effect"
+import { copyData } from "../../model/schemas/copyData.ts"
 import type { Timer } from "../../protocol/rules/claims.ts"
 import * as List from "../../protocol/rules/timers.ts"
 import { CallError } from "../../SwormError.ts"
@@ -278,7 +279,9 @@ export abstract class TimerScheduler<P extends TimedProcess<P>> {
       return this.#setAlarms()
     }
     const lacksZone = List.scheduleOf(timer) !== undefined && nextRunMs(timer, timer.atMs) === Infinity
-    const payload = lacksZone ? Exit.fail("this runtime lacks its time zone") : message?.payload.decode(encoded)
+    const payload = lacksZone
+      ? Exit.fail("this runtime lacks its time zone")
+      : message?.payload.decode(copyData(encoded))
     if (message === undefined || payload?._tag !== "Success") {
       Retries.suspend(process, timer, process.wallMs())
       const reason = payload === undefined ? `"${process.type.name}" has no message "${tag}"` : describe(payload)

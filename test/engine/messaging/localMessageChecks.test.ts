@@ -136,24 +136,24 @@ describe("messages within a node", () => {
   }
 
   itVirtual(
-    "are passed on unchanged by default, with one warning for each kind that a cluster would reject or change",
+    "are delivered by default, with one warning for each kind that a cluster would reject or change",
     () =>
       Effect.gen(function* () {
         const map = new Map([[1, 2]])
         const { log, used } = yield* alone(Memory.layer, (shelf) =>
           Effect.gen(function* () {
-            for (let i = 0; i < 10; i++) assert.strictEqual(yield* shelf.Put({ item: map }), map)
+            for (let i = 0; i < 10; i++) assert.deepStrictEqual(yield* shelf.Put({ item: map }), map)
             // fields that the schema doesn't have
             assert.strictEqual(yield* shelf.Mark({ at: 5n, ...{ more: 1 } }), "5")
             assert.strictEqual(yield* shelf.Mark({ at: "007" }), "007")
             assert.strictEqual(yield* shelf.Mark({ at: "007" }), "007")
             assert.strictEqual(yield* shelf.Sort({ items: [2, 1] }), 1)
-            yield* shelf.Sell()
+            assert.deepStrictEqual(yield* shelf.Sell(), { id: 1, shop: "corner" })
             return yield* tried(shelf)
           }))
-        assert.deepStrictEqual([used.items, used.ran], [[1, 2, 3], "done"])
+        assert.deepStrictEqual([used.items, used.ran], [[3, 1, 2], "done"])
         const warned = log.filter((line) => line.includes("On its way to another node"))
-        assert.lengthOf(warned, 4, warned.join("\n"))
+        assert.lengthOf(warned, 3, warned.join("\n"))
         assert.match(
           warned[0]!,
           /"Put" of "Shelf" would be refused: payload of "Put": Expected JSON value, not an instance of Map.*\["item"\]/
@@ -164,10 +164,6 @@ describe("messages within a node", () => {
         )
         assert.match(
           warned[2]!,
-          /"Sell" of "Shelf" would be changed: in its reply, string arrives as undefined.*\["web"\]/
-        )
-        assert.match(
-          warned[3]!,
           /"Run" of "Shelf" would be changed: in its payload, function arrives as undefined.*\["task"\]/
         )
       })
