@@ -1,5 +1,6 @@
 /** One run of a node in a test cluster, from its start until it is killed or has stopped. */
 import { Cause, Context, Effect, Exit, Fiber } from "effect"
+import { RpcClient } from "effect/rpc"
 import { projectionsByClient } from "../../src/model/hosted/projections.ts"
 import { Registry } from "../../src/Registry.ts"
 import type { NodeRun } from "../../src/testing/simulation/World.ts"
@@ -53,11 +54,15 @@ export class NodeUnderTest<Services> {
     return client
   }
 
-  /** Runs an effect on the node's machine, and returns its result to the test's machine. `label` names it in reports. */
+  /**
+   * Runs an effect on the node's machine with the test's headers, and returns its result to the test's machine. `label`
+   * names it in reports.
+   */
   execute<A, E>(label: string, effect: Effect.Effect<A, E, Services>): Effect.Effect<A, E> {
     const [{ machine, services }, test] = [this.run, this.#test]
     return test.waitingFor(`${label} on ${this.name}`, () =>
       Effect.callback<A, E>((resume) => {
+        const headers = Fiber.getCurrent()!.getRef(RpcClient.CurrentHeaders)
         let fiber: Fiber.Fiber<A, E> | undefined
         const finish = (exit: Exit.Exit<A, E>): void => {
           if (!this.#aborts.delete(abort)) return
@@ -69,7 +74,9 @@ export class NodeUnderTest<Services> {
         if (machine.isDead) abort()
         machine.soon(() => {
           if (this.#hasTestEnded) return
-          const started = fiber = Effect.runForkWith(Context.merge(machine.context, services!))(effect)
+          const started = fiber = Effect.runForkWith(Context.merge(machine.context, services!))(
+            RpcClient.withHeaders(effect, headers)
+          )
           this.#fibers.add(started)
           started.addObserver((exit) => {
             this.#fibers.delete(started)
