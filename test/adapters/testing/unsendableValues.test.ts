@@ -2,6 +2,7 @@
 import { Effect, Layer, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { afterEach, describe, expect, it, vi } from "vitest"
+import { isDeepStrictEqual } from "node:util"
 import { Process, Sworm } from "@sworm/sworm"
 import { TestCluster } from "@sworm/sworm/testing"
 
@@ -41,7 +42,7 @@ const errorsOf = (value: unknown, nodes: ReadonlyArray<string>) =>
       const ways: ReadonlyArray<Effect.Effect<unknown, unknown>> = [
         box.Put({ value }),
         box.Get(),
-        Effect.catchIf(box.Fail(), (error) => error === value, () => Effect.void),
+        Effect.catchIf(box.Fail(), (error) => isDeepStrictEqual(error, value), () => Effect.void),
         Stream.runDrain(box.Read())
       ]
       const outcomeOf = Effect.match({ onSuccess: () => "", onFailure: String })
@@ -79,12 +80,14 @@ describe("a local message in TestCluster", () => {
     expect(warn.mock.calls.flat()).toEqual(["Put", "Get", "Fail", "Read"].map(warningFor))
   })
 
-  it("is still passed by reference", () => {
+  it("is copied even if its schema accepts anything", () => {
     const value = { pen: 2 }
     return TestCluster.run(programWith(value), {}, function* (cluster) {
       yield* cluster.client(Boxes).register("x", Box, {})
       const boxes = cluster.client(Boxes, yield* cluster.nodeOf(Boxes, "x"))
-      expect(yield* boxes.client(Box, "x").Get()).toBe(value)
+      const response = yield* boxes.client(Box, "x").Get()
+      expect(response).toEqual(value)
+      expect(response).not.toBe(value)
     })
   })
 })

@@ -233,8 +233,8 @@ describe("metadata", () => {
   it("is sent unchanged without a schema", () => {
     const plain = makeMetadata(undefined)
     for (const value of [undefined, null, 1, "a", { a: [1] }]) {
-      assert.strictEqual(plain.encode(value), value)
-      assert.strictEqual(plain.decode(value), value)
+      assert.deepStrictEqual(plain.encode(value), value)
+      assert.deepStrictEqual(plain.decode(value), value)
     }
   })
 
@@ -264,7 +264,7 @@ describe("metadata", () => {
     }
     assert.deepStrictEqual(decodeEntry(makeMetadata(Team), entry), { ...entry, metadata: fixed })
     assert.deepStrictEqual(decodeEntry(makeMetadata(Schema.Int), entry).metadata, undefined)
-    assert.strictEqual(decodeEntry(makeMetadata(undefined), entry), entry)
+    assert.deepStrictEqual(decodeEntry(makeMetadata(undefined), entry), entry)
   })
 
   it.prop(

@@ -18,7 +18,6 @@ const Ticket = Process.make("Ticket", {
     Rpc.make("NextAndDie"),
     Rpc.make("AddHalf"),
     Rpc.make("Print", { payload: { bytes: Schema.Int }, success: Schema.String }),
-    Rpc.make("Replace", { success: State }),
     Rpc.make("Get", { success: Schema.Int })
   ]
 })
@@ -32,7 +31,6 @@ const next = (state: Ref.Ref<typeof State.Type>): Effect.Effect<typeof State.Typ
     ;(now.notes as Array<number>).push(++now.count)
     return now
   })
-const replacement = { count: 100, notes: [] }
 let charges = 0
 const Live = Layer.provide(Desks.layer, [
   Desks.toLayer(Ticket, {
@@ -43,7 +41,6 @@ const Live = Layer.provide(Desks.layer, [
       NextAndDie: (_, { state }) => Effect.andThen(next(state), Effect.die("boom")),
       Print: ({ bytes }, { state }) => Effect.as(next(state), "x".repeat(bytes)),
       AddHalf: (_, { state }) => Ref.update(state, (now) => ({ ...now, count: now.count + 0.5 })),
-      Replace: (_, { state }) => Ref.setAndGet(state, replacement),
       Get: (_, { state }) => Effect.map(Ref.get(state), ({ count }) => count)
     }
   }),
@@ -123,12 +120,6 @@ describe("a response that waits for its commit", { timeout: TIMEOUT_MS }, () => 
         expect((yield* Fiber.join(calls)).toSorted((a, b) => a.count - b.count)).toEqual(expected)
       })
   )
-
-  it("is passed by reference within a node if nothing has mutated it", async () => {
-    const cluster = new EngineCluster({ service: Desks, layer: Live })
-    await cluster.form("a", "b")
-    expect(await cluster.get("a", (desks) => desks.ensure(Ticket, "desk@a", {}).Replace())).toBe(replacement)
-  })
 })
 
 it.each<[ThingsOptions, { readonly handoff?: boolean }, number]>([

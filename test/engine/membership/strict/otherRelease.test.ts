@@ -13,7 +13,7 @@ import { itVirtual } from "../../../support/virtualTime.ts"
 const PREFIX = "test/"
 const presence = ["lease", "", false, false]
 
-for (const [release, value] of [["an older", presence], ["a later", [...presence, 9, 9]]] as const) {
+for (const [release, value] of [["an older", presence], ["a later", [...presence, 10, 10]]] as const) {
   itVirtual(
     `[U3] a node stays outside until the lease of a member of ${release} release has ended`,
     () =>
