@@ -17,7 +17,7 @@ export interface Packed {
 }
 
 /** The only package in the repository. The nodes of this version must reject its nodes. */
-const REJECTED_PACKAGE: string = fileURLToPath(new URL("0.7.0.json.br", import.meta.url))
+const REJECTED_PACKAGE: string = fileURLToPath(new URL("0.8.0.json.br", import.meta.url))
 
 const write = (folder: string, files: Files): void => {
   for (const [path, text] of Object.entries(files)) {

@@ -17,7 +17,7 @@ import { type Server, startServer, withPostgres } from "../postgres/servers.ts"
 import { depositWith, startWith } from "../setup/nodes.ts"
 import { newFile } from "../setup/support.ts"
 import { wakeOf } from "./acquisitions.ts"
-import { TO_VERSION_2 } from "./oldTables.ts"
+import { downgradeTo, OLD_VERSIONS } from "./oldTables.ts"
 import { commitOf } from "./transactions.ts"
 import * as Sql from "@sworm/sworm/sql"
 
@@ -178,26 +178,28 @@ tests.describe("a copy from SQLite to PostgreSQL", () => {
       assert.deepStrictEqual(yield* contentOf(onServer(url)), yield* contentOf(inFile(file)))
     }), TIMEOUT_MS)
 
-  for (const old of ["no", "the source's", "the target's"]) {
+  const oldTables = OLD_VERSIONS.flatMap((version) => [["the source's", version], ["the target's", version]] as const)
+  for (const [old, version] of [["no", 2] as const, ...oldTables]) {
     tests.live(
-      `has no owners, but keeps the epochs of replaced ones, if ${old} tables are of version 2`,
+      `has no owners, but keeps the epochs of replaced ones, if ${old} tables are of version ${version}`,
       () =>
         Effect.gen(function* () {
           const { file, url } = yield* makeBoth()
           const replacing = wakeOf("1/x", { sworm: "Rooms", name: nameAt(3), replaces: { revision: 1, epoch: 50 } })
           yield* using(inFile(file), (_, { acquire }) => acquire(replacing))
-          if (old === "the source's") yield* Effect.forEach(TO_VERSION_2, (sql) => inSqlite(file, sql))
+          if (old === "the source's") yield* Effect.forEach(downgradeTo(version), (sql) => inSqlite(file, sql))
           if (old === "the target's") {
             yield* using(onServer(url), () => Effect.void)
-            yield* Effect.forEach(TO_VERSION_2, (sql) => inPostgres(url, sql))
+            yield* Effect.forEach(downgradeTo(version), (sql) => inPostgres(url, sql))
           }
           yield* copy(file, url)
+          const hasReplaced = old !== "the source's" || version > 2
           assert.deepStrictEqual(yield* using(onServer(url), (store) => store.read("Rooms", [nameAt(3)])), [
-            { ...recordAt(3), revision: 2, ...old !== "the source's" && { replacedEpoch: 50 } }
+            { ...recordAt(3), revision: 2, ...hasReplaced && { replacedEpoch: 50 } }
           ])
           if (old !== "the source's") return
           // An earlier release has made the same copy.
-          yield* Effect.forEach(TO_VERSION_2, (sql) => inPostgres(url, sql))
+          yield* Effect.forEach(downgradeTo(version), (sql) => inPostgres(url, sql))
           assert.isTrue((yield* copy(file, url)).wasComplete)
         }),
       TIMEOUT_MS

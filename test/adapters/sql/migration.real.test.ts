@@ -1,4 +1,4 @@
-// Nodes migrate tables of version 2, and tools use them as they are. `test/released` has the tables of real releases.
+// Nodes migrate old tables, and tools use them as they are. `test/released` has the tables of real releases.
 import { expect, it } from "@effect/vitest"
 import { Effect, Fiber, type Scope, Stream } from "effect"
 import { spawn } from "node:child_process"
@@ -9,6 +9,7 @@ import { fileURLToPath } from "node:url"
 import { SnapshotStore, States } from "@sworm/sworm"
 import * as Setup from "@sworm/sworm/setup"
 import * as Sql from "@sworm/sworm/sql"
+import { backup } from "../../../adapters/sql/backup.ts"
 import { openSqlite } from "../../../adapters/sql/sqlite.ts"
 import { VERSION } from "../../../adapters/sql/tables.ts"
 import { waitUntil } from "../../cluster/wait.ts"
@@ -19,7 +20,7 @@ import { psql, withPostgres } from "../postgres/servers.ts"
 import { newFile } from "../setup/support.ts"
 import { Diaries, Diary, LINES, linesOf, makeOldStore, NAMES, onNode } from "../snapshots/diaries.ts"
 import { startOf } from "./acquisitions.ts"
-import { TO_VERSION_2 } from "./oldTables.ts"
+import { downgradeTo, OLD_VERSIONS, type OldVersion } from "./oldTables.ts"
 import { type Open, openLayer } from "./suite.ts"
 
 const STARTER = fileURLToPath(new URL("starter.ts", import.meta.url))
@@ -40,16 +41,20 @@ const readAll = (database: string, options?: Sql.ImportOptions) =>
 const versionOf = ({ run }: Place) =>
   Effect.map(run("SELECT value FROM sworm_about WHERE key = 'neededVersion'"), ([row]) => Number(row!["value"]))
 
-const withOldDiaries = Effect.fnUntraced(function* (place: Place) {
+const withOldDiaries = Effect.fnUntraced(function* (place: Place, version: OldVersion) {
   yield* readAll(place.database, { importFrom: yield* makeOldStore })
-  yield* Effect.forEach(TO_VERSION_2, place.run)
+  yield* Effect.forEach(downgradeTo(version), place.run)
   return place
 })
 
-const migrationSuite = (where: string, make: Step<Place>): void => {
-  const makeOld = Effect.flatMap(make, withOldDiaries)
+const migrationSuite = (database: string, make: Step<Place>): void => {
+  for (const version of OLD_VERSIONS) versionSuite(`of version ${version} in ${database}`, make, version)
+}
 
-  it.live(`concurrent starts on old tables in ${where} all succeed`, () =>
+const versionSuite = (which: string, make: Step<Place>, version: OldVersion): void => {
+  const makeOld = Effect.flatMap(make, (place) => withOldDiaries(place, version))
+
+  it.live(`concurrent starts on tables ${which} all succeed`, () =>
     Effect.gen(function* () {
       const place = yield* makeOld
       const stores = yield* Effect.replicateEffect(place.open, 8, { concurrency: "unbounded" })
@@ -60,7 +65,7 @@ const migrationSuite = (where: string, make: Step<Place>): void => {
     }))
 
   needing(withNode).live(
-    `a node migrates tables in ${where} after a kill during their migration`,
+    `a node migrates tables ${which} after a kill during their migration`,
     () =>
       Effect.gen(function* () {
         const place = yield* makeOld
@@ -71,20 +76,20 @@ const migrationSuite = (where: string, make: Step<Place>): void => {
         yield* Effect.ensuring(waitUntil("the migration stalls", isStalled), kill)
         expect(yield* kill).toEqual([null, "SIGKILL"])
         yield* release
-        expect(yield* versionOf(place)).toBe(2)
+        expect(yield* versionOf(place)).toBe(version)
         expect([yield* readAll(place.database), yield* versionOf(place)]).toEqual([[LINES, LINES], VERSION])
       })
   )
 
-  it.live(`a node imports an old store into old tables in ${where}`, () =>
+  it.live(`a node imports an old store into tables ${which}`, () =>
     Effect.gen(function* () {
       const [place, old] = [yield* make, yield* makeOldStore]
-      yield* Effect.andThen(Effect.scoped(place.open), Effect.forEach(TO_VERSION_2, place.run))
+      yield* Effect.andThen(Effect.scoped(place.open), Effect.forEach(downgradeTo(version), place.run))
       const imports = { importFrom: { ...old, keys: old.listing }, importNamesFrom: old.names }
       expect([yield* readAll(place.database, imports), old.entries()]).toEqual([[LINES, LINES], []])
     }))
 
-  it.live(`tools read, drop and sweep processes in ${where} without migrating old tables`, () =>
+  it.live(`tools read, drop and sweep processes in tables ${which} without migrating them`, () =>
     Effect.gen(function* () {
       const place = yield* makeOld
       const { database } = place
@@ -100,7 +105,7 @@ const migrationSuite = (where: string, make: Step<Place>): void => {
         })
       )
       yield* Effect.provide(tool, Setup.layerStore({ database }))
-      expect([yield* versionOf(place), yield* readAll(database)]).toEqual([2, [[], []]])
+      expect([yield* versionOf(place), yield* readAll(database)]).toEqual([version, [[], []]])
     }))
 }
 
@@ -109,15 +114,24 @@ const ENDLESS_TRIGGER = `CREATE TRIGGER stall AFTER UPDATE ON sworm_about BEGIN
   INSERT INTO sworm_snapshots (sworm, name, data) VALUES (x'00', x'00', zeroblob(20000000));
   SELECT (WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i FROM n) SELECT count(*) FROM n); END`
 
-migrationSuite(
-  "SQLite",
-  Effect.map(newFile, (file): Place => {
-    const run: Place["run"] = (sql) =>
-      Effect.scoped(Effect.flatMap(openSqlite(file), ({ read }) => read({ sql, params: [] })))
-    const isStalled = Effect.sync(() => (statSync(`${file}-wal`, { throwIfNoEntry: false })?.size ?? 0) > 10_000_000)
-    const stall = Effect.as(run(ENDLESS_TRIGGER), { isStalled, release: run("DROP TRIGGER stall") })
-    return { database: file, open: openLayer(Sql.layerSqlite({ file })), run, stall }
-  })
+const inSqlite = Effect.map(newFile, (file): Place => {
+  const run: Place["run"] = (sql) =>
+    Effect.scoped(Effect.flatMap(openSqlite(file), ({ read }) => read({ sql, params: [] })))
+  const isStalled = Effect.sync(() => (statSync(`${file}-wal`, { throwIfNoEntry: false })?.size ?? 0) > 10_000_000)
+  const stall = Effect.as(run(ENDLESS_TRIGGER), { isStalled, release: run("DROP TRIGGER stall") })
+  return { database: file, open: openLayer(Sql.layerSqlite({ file })), run, stall }
+})
+
+migrationSuite("SQLite", inSqlite)
+
+it.live.each(OLD_VERSIONS)(
+  "a backup leaves tables of version %i as they are, and a node opens the backup",
+  (version) =>
+    Effect.gen(function* () {
+      const [place, copy] = [yield* withOldDiaries(yield* inSqlite, version), yield* newFile]
+      expect(yield* backup({ file: place.database, copy })).toMatchObject({ names: 2 })
+      expect([yield* versionOf(place), yield* readAll(copy)]).toEqual([version, [LINES, LINES]])
+    })
 )
 
 needing(withPostgres).describe("the migration in PostgreSQL", () => {
@@ -140,7 +154,7 @@ needing(withPostgres).describe("the migration in PostgreSQL", () => {
       const { administer, url } = yield* aDatabase()
       yield* Effect.scoped(storesOn(ownClient({ url })))
       const grant = "grant select, insert, update, delete on all tables in schema public to app"
-      yield* Effect.forEach([...TO_VERSION_2, "create role app login", grant], administer)
+      yield* Effect.forEach([...downgradeTo(2), "create role app login", grant], administer)
       const open = storesOn(ownClient({ url: Object.assign(new URL(url), { username: "app" }).href }))
       expect(psql(url, adviceIn(yield* Effect.flip(open)))).toMatch(/COMMIT$/)
       expect((yield* (yield* open).snapshots.acquire(startOf("1/x"))).outcome).toBe("registered")
@@ -149,7 +163,7 @@ needing(withPostgres).describe("the migration in PostgreSQL", () => {
 
   it.live("gives up beside a long transaction, says so, and lets readers through meanwhile", () =>
     Effect.gen(function* () {
-      const place = yield* withOldDiaries(yield* make)
+      const place = yield* withOldDiaries(yield* make, 2)
       const reader = yield* administrator(place.database)
       yield* Effect.forEach(["begin", "select from sworm_names"], place.run)
       const start = yield* Effect.forkScoped(Effect.flip(place.open))
