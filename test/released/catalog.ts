@@ -57,7 +57,10 @@ const SAMPLES: Readonly<Record<string, readonly [stores: ReadonlyArray<StoreKind
   rooms: [SQL, "27d03daf"],
   inboxes: [SQL, "3fa003e5"],
   projections: [SQL, "3fa003e5"],
-  documents: [SQL, "3fa003e5"]
+  documents: [SQL, "3fa003e5"],
+  keyedPayloads: [SQL, "b011ba010"],
+  emptyKeys: [SQL, "b011ba010"],
+  stops: [SQL, "b011ba010"]
 }
 
 const dumpOf = (release: Release, store: StoreKind): Dump => ({

@@ -12,7 +12,8 @@ export const releases = [
   "27d03daf", // 0.4.0
   "3fa003e5", // 0.5.0
   "57b42866", // 0.6.0
-  "bc96fe1ce" // 0.7.0
+  "bc96fe1ce", // 0.7.0
+  "b011ba010" // 0.8.0
 ] as const
 export type Release = typeof releases[number]
 

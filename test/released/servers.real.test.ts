@@ -20,7 +20,8 @@ describe("[U1] [U2] the data that a release has stored opens whole, and its work
   }
 })
 
-for (const release of ["7371b6d", releases.at(-1)!]) {
+// The first two releases have tables without the owners of names.
+for (const release of ["7371b6d", "bc96fe1ce", releases.at(-1)!]) {
   needing(withPostgres).live(
     `[U2] the SQLite store of ${release} opens in PostgreSQL after \`sworm copy\``,
     () =>

@@ -70,7 +70,10 @@ export const sample = defineSample({
     }
     assert.deepEqual(yield* pages.client(Page, "another name").Read(), argsOf(NAMES[0]!))
     assert.deepEqual(yield* pages.meta("motto"), Option.some({ text: "read" }))
-    assert.deepEqual((yield* pages.givenUp).map(({ name }) => name), ["brittle"])
+    // A release that makes the sworm durable only pauses the process, which then restarts on the next node.
+    const wasPaused = scene.isSince("b011ba010")
+    if (wasPaused) assert.deepEqual(yield* pages.client(Page, "brittle").Read(), argsOf("brittle"))
+    assert.deepEqual((yield* pages.givenUp).map(({ name }) => name), wasPaused ? [] : ["brittle"])
 
     for (const name of TWINS) yield* pages.client(Page, name).Read()
     const epochOfTwin = Effect.map(pages.running().whereis(TWINS[0]), (ref) => Option.getOrUndefined(ref)?.epoch ?? 0)

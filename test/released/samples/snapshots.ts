@@ -1,4 +1,4 @@
-/** Snapshots of a sworm that wasn't durable. These are rows without a record. */
+/** Snapshots of a sworm that wasn't durable. These are rows without a record, until the sworm has to be durable. */
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import assert from "node:assert/strict"
@@ -51,7 +51,7 @@ export const sample = defineSample({
   *read(scene) {
     const books = yield* Books
     for (const [at, name] of NAMES.entries()) {
-      if (!scene.isStrict) yield* books.register(name, Book, {})
+      if (!scene.isStrict && !scene.isSince("b011ba010")) yield* books.register(name, Book, {})
       const book = books.client(Book, name)
       if (scene.isSince("7371b6d")) assert.equal(yield* book.Note({ text: `${at}.0` }), "old")
       const { bytes, large, notes } = yield* book.Read()
