@@ -3,7 +3,7 @@ import { describe, expect, it } from "@effect/vitest"
 import { readdirSync, readFileSync } from "node:fs"
 import { generate } from "./generate.ts"
 import { type History, type Run, type RunPlace, type Step, traceOf } from "./history.ts"
-import { judge, judgeHistory, rules, violationsOf } from "./judge.ts"
+import { judge, judgeHistory, violationsOf } from "./judge.ts"
 import { knownFailures } from "./knownFailures.ts"
 import { play } from "./play.ts"
 import {
@@ -16,10 +16,6 @@ import {
 } from "./program.ts"
 import { lineOf, shrink } from "./shrink.ts"
 import { simulateProgram } from "./simulate.ts"
-
-const textOf = (page: string): string =>
-  readFileSync(new URL(`../../../docs/${page}.md`, import.meta.url), "utf8")
-    .replace(/\[([^\]]*)\]\([^)]*\)/g, "$1").replace(/[`*_]/g, "").replace(/\s+/g, " ")
 
 describe("a generated program", () => {
   const programs = Array.from({ length: 800 }, (_, at) => generate(at + 1))
@@ -39,13 +35,6 @@ describe("a generated program", () => {
 })
 
 describe("the model of generated programs", () => {
-  it.each(rules)("quotes the manual for $id and its exceptions", (rule) => {
-    const lacking = [rule, ...rule.unless ?? []].filter(({ cites: [page, sentence] }) =>
-      !textOf(page).includes(sentence)
-    )
-    expect(lacking.map(({ cites }) => cites)).toEqual([])
-  })
-
   it("has no literal of several digits, since its time margins belong in timings.ts", () => {
     const folder = new URL("model/", import.meta.url)
     const codeOf = (file: string): string =>

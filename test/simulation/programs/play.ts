@@ -148,7 +148,7 @@ const hasFailedOn = (node: string | undefined, name: string, { runs }: History):
     run.name === name && run.node === node && isOneOf(run.place, ["acquire", "init"]) && run.outcome !== "ok"
   )
 
-/** After its second failover, "Rebalancing leaves the process where it is until all nodes have been up for 30 seconds". */
+/** After the second failover of a process, rebalancing leaves the process where it is until all nodes have been up for 30 seconds. */
 const staysAfterFailovers = (why: string): boolean => why.includes("has failed over repeatedly")
 
 const findMisplaced = async (cluster: Cluster): Promise<ReadonlyArray<string>> =>

@@ -3,7 +3,7 @@ import { STOP_PLANS } from "../../../src/process/lifecycle/status.ts"
 import type { Count } from "../tally.ts"
 import { generate } from "./generate.ts"
 import { traceOf } from "./history.ts"
-import { describeViolation, judge, type Judged, type Judgement } from "./judge.ts"
+import { describeViolation, judge, type Judged, type Judgement, rules } from "./judge.ts"
 import { FAULTS, type Program } from "./program.ts"
 import { lineOf, shrink } from "./shrink.ts"
 
@@ -69,6 +69,7 @@ const reportShrunk = async (
     "The shortest program found that fails, as a line to add to test/simulation/programs/shrunkPrograms.ts:",
     lineOf(`keeps the rule ${violation.rule}`, shrunk),
     `  => ${describeViolation(violations.find(isSame)!)}`,
+    `The broken rule says: ${rules.find(({ id }) => id === violation.rule)!.says}`,
     ...trace
       ? traceOf(history)
       : [`Its history: npm run sim -- --programs --from ${program.seed} --seeds 1 --kind ${kindOf(violation)} --trace`]

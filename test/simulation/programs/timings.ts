@@ -51,7 +51,7 @@ export const STANDSTILL_MS: number = node.standstillMs
 export const NODE_EXIT_MS: number = node.shutdownTimeoutMs + OVERTIME_MS + LEAVE_MS
 /** No trace of a fault or a deletion lasts longer than a tombstone. */
 export const SETTLE_MS: number = node.tombAgeMs
-/** "Up to 50% of `leaseTtl`: processes keep running." */
+/** Processes keep running through an outage of up to half a lease. */
 export const SAFE_OUTAGE_MS: number = LEASE_MS / 2
 /** After a fault, a silent connection is replaced, the dead node is detected or dialled again, and its failover is retried. */
 export const RECOVERY_MS: number = SILENCE_MS + Math.max(LEASE_MS, node.redialIntervalMs) + FAILOVER_RETRY_MS
@@ -67,7 +67,7 @@ export const CLOSE_MS: number = defaults.shutdownTimeoutMs
 export const START_MS: number = defaults.startTimeoutMs
 /** A registration fails after this time. No program has a `startTimeout` above the default. */
 export const REGISTER_MS: number = registerTimeoutMillis(undefined)
-/** "After 10 to 13 seconds, `unregister` fails with `Unavailable`, and the process resumes." */
+/** After this time, `unregister` fails with `Unavailable`, and the process resumes. */
 export const UNREGISTER_MS: number = CHANGE_TIMEOUT_MS + QUICK_REQUEST_TIMEOUT_MS
 /** The option `atMost` of all followers. */
 export const FOLLOW_EVERY_MS = 50
@@ -75,7 +75,7 @@ export const FOLLOW_EVERY_MS = 50
 export const closeMsOf = ({ options: { shutdownTimeout } }: Program): number =>
   resolveProcessOptions({ shutdownTimeout }).shutdownTimeoutMs
 export const maxRestartsOf = ({ options }: Program): number => (options.restartLimit ?? defaults.restartLimit).max
-/** "The first pause lasts one second, and each further pause is twice as long, up to one minute." */
+/** Each pause after too many crashes is twice as long as the previous one, up to a limit. */
 export const pauseMsAfter = (earlierPauses: number): number => Math.min(MAX_PAUSE_MS, MIN_PAUSE_MS * 2 ** earlierPauses)
 export const keysMsOf = ({ options }: Program): number => options.rememberKeys ?? defaults.rememberKeysMs
 
@@ -90,7 +90,7 @@ export const roundTripMs = ({ storeMs }: Program): number => 2 * (storeMs + FAIR
 /** A commit may wait for the commit before it. */
 export const commitMs = (program: Program): number => 2 * roundTripMs(program)
 
-/** The round trips of a start and of a move, by "Load on the database" in performance.md. */
+/** The round trips to the database that a start and a move need. */
 const START_TRIPS = 6
 const MOVE_TRIPS = 6
 
@@ -104,5 +104,5 @@ export const promptMs = (program: Program): number =>
 /** A query may first build its index, in five steps that each need no more than a start. */
 export const queryMs = (program: Program): number => 5 * promptMs(program)
 
-/** An overloaded mailbox "accepts a call only if the handler can start within a quarter of the call's timeout". */
+/** An overloaded mailbox accepts a call only if the handler can start within a quarter of the call's timeout. */
 export const admissionMs = (timeoutMs: number): number => timeoutMs / 4

@@ -20,7 +20,8 @@ const earlierTurnsOf = (call: Step): ReadonlyArray<Run> => call.runs.filter(isTu
 
 const REPEATED_HANDLERS: ReadonlyArray<Allowance<Step>> = [{
   id: "node lost",
-  cites: ["guarantees", "If the node of the process is lost, Sworm retries the call on at most one other node."],
+  says: "If a fault cuts off the node of the process or of the caller, or splits the process, " +
+    "Sworm may retry the call on another instance.",
   applies: (call, { faults }) =>
     earlierTurnsOf(call).every((turn) =>
       faults.onNode(turn.node, { ...turn, endMs: call.runs.at(-1)!.startMs }, ROUGH).length > 0 ||
@@ -28,7 +29,8 @@ const REPEATED_HANDLERS: ReadonlyArray<Allowance<Step>> = [{
     )
 }, {
   id: "rolled back by a shutdown",
-  cites: ["guarantees", "A turn that waits for another of these processes is therefore rolled back"],
+  says:
+    "If a fault on its node, such as a shutdown, interrupts the turn of a durable process, Sworm may retry the call.",
   applies: (call, { faults, program }) =>
     program.durable &&
     earlierTurnsOf(call).every((turn) => turn.outcome === "interrupted" && faults.onNode(turn.node, turn).length > 0)
@@ -39,7 +41,7 @@ const receiversOf = (cast: Step, { program }: Facts): ReadonlyArray<string> =>
 
 const LOST_CAST: Allowance<Step> = {
   id: "connection or node lost",
-  cites: ["guarantees", "A cast can be lost if its connection breaks, its node dies"],
+  says: "A cast can be lost without a report if a fault strikes the node of its sender or cuts off its receiver.",
   applies: (cast, facts) => {
     // A cast can wait in the mailbox behind any number of turns.
     const waiting = since(cast.startMs)
@@ -56,7 +58,7 @@ const rivalOf = (turn: Run, facts: Facts): Run | undefined =>
 
 const CONCURRENT_TURNS: ReadonlyArray<Allowance<Run>> = [{
   id: "earlier instance",
-  cites: ["guarantees", "A handler that has begun runs until it is interrupted"],
+  says: "A handler that resists its interruption can still be running when the next instance begins a turn.",
   applies: (turn, facts) => {
     const rival = rivalOf(turn, facts)!
     return facts.runs.some(({ id, name, place }) =>
@@ -65,13 +67,13 @@ const CONCURRENT_TURNS: ReadonlyArray<Allowance<Run>> = [{
   }
 }, {
   id: "two instances",
-  cites: ["guarantees", "both sides of a network partition can also run an instance of the same"],
+  says: "While a process has two instances on gossip, each instance runs its own turns.",
   applies: (turn, facts) => rivalOf(turn, facts)!.node !== turn.node && facts.faults.isSplit(turn.name, turn)
 }]
 
 export const callRules: ReadonlyArray<Rule> = [{
   id: "call-twice",
-  cites: ["guarantees", "A call takes effect at most once, even if the process moves."],
+  says: "A call takes effect at most once, even if its process moves.",
   needs: "stored turns",
   check: each(
     ONE_HANDLER,
@@ -80,13 +82,13 @@ export const callRules: ReadonlyArray<Rule> = [{
   )
 }, {
   id: "handler-twice",
-  cites: ["guarantees", "A handler can run again after a failover"],
+  says: "The handler of a call or a cast runs at most once.",
   needs: "intact database",
   check: each(ONE_HANDLER, (call) => earlierTurnsOf(call).length > 0 && "its handler has run twice"),
   unless: REPEATED_HANDLERS
 }, {
   id: "executed-anyway",
-  cites: ["guarantees", "If the error says not executed, no delayed duplicate of the call is executed either"],
+  says: "A call whose error says that it was not executed never takes effect, not even as a delayed duplicate.",
   needs: "stored turns",
   check: each(
     REQUESTS,
@@ -95,10 +97,7 @@ export const callRules: ReadonlyArray<Rule> = [{
   )
 }, {
   id: "begun-anyway",
-  cites: [
-    "guarantees",
-    "If a call fails with mayHaveRun: false, no handler has begun it, except for a read that was interrupted."
-  ],
+  says: "If a call fails with `mayHaveRun: false`, no handler has begun it, except for a read that was interrupted.",
   needs: "always",
   check: each(REQUESTS, ({ mayHaveRun, runs }, facts) =>
     mayHaveRun === false &&
@@ -106,10 +105,7 @@ export const callRules: ReadonlyArray<Rule> = [{
     "its handler has begun")
 }, {
   id: "key-twice",
-  cites: [
-    "guarantees",
-    "Of all calls and casts with the same idempotency key, one is executed, for as long as the process remembers the key."
-  ],
+  says: "Of all calls with the same idempotency key, only one commits, for as long as the process remembers the key.",
   needs: "stored turns",
   *check({ fates, program, turns }) {
     const keyed = turns.filter((turn) => is(turn.cause!, "keyedCall") && fates.ofTurn(turn))
@@ -123,7 +119,7 @@ export const callRules: ReadonlyArray<Rule> = [{
   }
 }, {
   id: "cast-lost",
-  cites: ["process-reference", "No process handled a cast"],
+  says: "A cast that was sent is either handled or reported by `CastDropped`.",
   needs: "intact database",
   check: each(
     ["cast", "publish"],
@@ -135,7 +131,7 @@ export const callRules: ReadonlyArray<Rule> = [{
   unless: [LOST_CAST]
 }, {
   id: "two-at-once",
-  cites: ["guarantees", "Only read-only messages and reentrant calls skip the queue."],
+  says: "A process runs one turn at a time, apart from the reentrant calls within that turn.",
   needs: "intact database",
   *check(facts) {
     for (const turn of facts.turns) {

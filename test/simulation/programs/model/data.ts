@@ -11,7 +11,7 @@ import { is, isComplete, lifeOf, overlap, ROUGH } from "./terms.ts"
 
 const HELD_BACK_WARNING: Allowance<Step> = {
   id: "warning held back until a kill",
-  cites: ["process-reference", "kind of event every 5 seconds, and counts the events that it has left out."],
+  says: "A node that is killed can't log a warning that its rate limit has held back.",
   applies: ({ run, startMs }, { faults, history }) => {
     const { endMs, isKilled } = faults.uptimeOf(run)
     return isKilled &&
@@ -33,14 +33,14 @@ const isWronglyKept = (change: Step, { fates }: Facts): boolean =>
 
 const STALE_INSTANCE: Allowance<Step> = {
   id: "cut-off instance",
-  cites: ["guarantees", "An instance that is cut off can return an earlier state"],
+  says: "An instance that is cut off or stalled can show an earlier stored state.",
   applies: (read, { faults }) =>
     faults.isSplit(read.target, read) || faults.onProcess(read.target, read, ["stall"]).length > 0
 }
 
 const UNREACHABLE_PROCESS: Allowance<Step> = {
   id: "unreachable process",
-  cites: ["browsers", "waits while the process is unreachable."],
+  says: "A follower gets no newer state while a fault keeps it from reaching the process.",
   applies: (follow, { faults }) =>
     is(follow, "follow") &&
     [...faults.onNode(follow.run.node, follow, ROUGH), ...faults.onWork(follow.target, follow)].length > 0
@@ -104,10 +104,7 @@ const acknowledgedMarks = ({ responses }: Facts, life: number, isEarlier: (call:
 
 export const dataRules: ReadonlyArray<Rule> = [{
   id: "turn-lost",
-  cites: [
-    "guarantees",
-    "A handler that returns a result or fails with a declared error commits, even if its caller has left."
-  ],
+  says: "A handler that returns a result or fails with a declared error commits, even if its caller has left.",
   needs: "stored turns",
   check: changesWhere(
     "the final state lacks this change",
@@ -116,7 +113,7 @@ export const dataRules: ReadonlyArray<Rule> = [{
   unless: TURN_LOSSES
 }, {
   id: "acknowledged-lost",
-  cites: ["guarantees", "the deposit survives any crash, move, network partition or loss of nodes"],
+  says: "An acknowledged change of a durable process survives every crash, move, network partition and loss of nodes.",
   needs: "stored turns",
   check: changesWhere(
     "the final state lacks this change",
@@ -124,17 +121,14 @@ export const dataRules: ReadonlyArray<Rule> = [{
   )
 }, {
   id: "loose-change-lost",
-  cites: [
-    "guarantees",
-    "stored within a second, or after the turn or restart that is in progress at that time. " +
-    "It is also stored before the process sleeps or the node shuts down gracefully."
-  ],
+  says: "A change outside a turn is stored within a second, or after the turn or restart that is then in progress. " +
+    "It is also stored before the process sleeps or its node shuts down gracefully.",
   needs: "stored turns",
   check: changesWhere("the change is lost", (change, facts) => change.isLoose && isLost(change, facts)),
   unless: LOOSE_LOSSES
 }, {
   id: "loose-loss-silent",
-  cites: ["guarantees", "Sworm drops a change that was made outside a turn, and logs a warning"],
+  says: "If Sworm drops a change that was made outside a turn, it logs a warning.",
   needs: "stored turns",
   check: changesWhere(
     "the change is lost without a warning",
@@ -145,24 +139,24 @@ export const dataRules: ReadonlyArray<Rule> = [{
   unless: [KILLED_NODE, HELD_BACK_WARNING]
 }, {
   id: "rollback-kept",
-  cites: ["guarantees", "A handler that is interrupted commits nothing."],
+  says: "A turn that is rolled back, as after a defect or an interruption, commits nothing.",
   needs: "stored turns",
   check: changesWhere("the change has taken effect", (change, facts) => !change.isLoose && isWronglyKept(change, facts))
 }, {
   id: "dropped-kept",
-  cites: ["guarantees", "dropped: the action has no effect, and the log says so."],
+  says: "A change outside a turn has no effect if Sworm rejects or drops such changes in that place.",
   needs: "stored turns",
   check: changesWhere("the change has taken effect", (change, facts) => change.isLoose && isWronglyKept(change, facts))
 }, {
   id: "stale-ref-acknowledged",
-  cites: ["process-reference", "A turn that changes the old Ref is rolled back, and fails with Encoding."],
+  says: "A turn that changes the `Ref` of an earlier instance is never acknowledged.",
   needs: "stored turns",
   check: ({ responses, turns }) =>
     turns.filter((turn) => hasStaleChange(turn) && responses.some(({ received }) => received[0]!.by === turn.id))
       .map((at) => ({ at, text: "its caller has got a response, although the state lacks its change" }))
 }, {
   id: "late-hook",
-  cites: ["guarantees", "A stop hook that outlives shutdownTimeout can't change the next"],
+  says: "A `stop` hook that outlives `shutdownTimeout` can't change the next instance.",
   needs: "intact database",
   check: changesWhere("the next instance has this change", (change, { fates, runs }) => {
     const { id, name, node, place } = change.run
@@ -173,7 +167,7 @@ export const dataRules: ReadonlyArray<Rule> = [{
   })
 }, {
   id: "torn-turn",
-  cites: ["guarantees", "Sworm commits either everything that the turn has done, or nothing."],
+  says: "Sworm commits either everything that a turn has done, or nothing.",
   needs: "stored turns",
   check: changesWhere(
     "other changes of its run are kept, but not this one",
@@ -183,7 +177,7 @@ export const dataRules: ReadonlyArray<Rule> = [{
   )
 }, {
   id: "unstored-shown",
-  cites: ["guarantees", "Responses, reads, views and retried calls show only stored data."],
+  says: "Responses, reads, views and the index show only changes that are stored.",
   needs: "stored turns",
   check: changesWhere(
     "the change was shown, and is lost",
@@ -191,7 +185,7 @@ export const dataRules: ReadonlyArray<Rule> = [{
   )
 }, {
   id: "commit-order",
-  cites: ["guarantees", "Each stored state builds on the one before."],
+  says: "Each committed turn begins with all changes that were stored before it.",
   needs: "stored turns",
   *check(facts) {
     const kept = facts.steps("mark").filter((mark) => facts.fates.evidence(mark))
@@ -204,10 +198,8 @@ export const dataRules: ReadonlyArray<Rule> = [{
   }
 }, {
   id: "entries",
-  cites: [
-    "guarantees",
-    "A commit covers the state, collections, the response for an idempotency key, timers, sends and self.stop."
-  ],
+  says: "A read of a collection sees the writes of its own turn and of earlier commits, " +
+    "and no write that was rolled back.",
   needs: "stored turns",
   *check(facts) {
     for (const read of facts.steps(...P.ENTRY_READS).filter((one) => counts(facts, one))) {
@@ -231,7 +223,8 @@ export const dataRules: ReadonlyArray<Rule> = [{
   }
 }, {
   id: "stale-read",
-  cites: ["guarantees", "A follower of a view gets the latest state, never uncommitted changes."],
+  says: "A read shows every change that was acknowledged before the read began, " +
+    "and a follower gets each such change promptly.",
   needs: "stored turns",
   *check(facts) {
     for (const read of facts.steps("read", "follow").filter((one) => isComplete(one) && one.received.length > 0)) {
@@ -251,7 +244,7 @@ export const dataRules: ReadonlyArray<Rule> = [{
   unless: [STALE_INSTANCE, UNREACHABLE_PROCESS]
 }, {
   id: "index",
-  cites: ["guarantees", "A query of an index sees every acknowledged turn, and no turn that was rolled back"],
+  says: "A query of an index finds each process once, with a key that includes every acknowledged turn.",
   needs: "stored turns",
   *check(facts) {
     for (const query of facts.steps("query").filter(({ indexed }) => indexed !== undefined)) {
@@ -267,7 +260,7 @@ export const dataRules: ReadonlyArray<Rule> = [{
   }
 }, {
   id: "migration",
-  cites: ["internals/programs", "After a deploy of a new state version, each state has been migrated exactly once."],
+  says: "After a deploy of a new state version, each state has been migrated exactly once.",
   needs: "intact database",
   *check(facts) {
     const due = facts.hasHad(["deployVersion"]) ? 2 : 1
@@ -277,10 +270,7 @@ export const dataRules: ReadonlyArray<Rule> = [{
   }
 }, {
   id: "silent-lost-write",
-  cites: [
-    "internals/programs",
-    "A process that goes back to an earlier state, because the database has lost writes, logs a warning."
-  ],
+  says: "A running process that goes back to an earlier state, because the database has lost writes, logs a warning.",
   needs: "always",
   *check(facts) {
     if (!facts.program.durable || facts.history.faults.length !== 1 || !facts.hasHad(["lostWrites"])) return

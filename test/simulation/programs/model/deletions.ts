@@ -37,10 +37,8 @@ const saysItStays = (step: Step): boolean => step.detail?.includes("stays regist
 
 const AWAITED_RESTART: Allowance<Step> = {
   id: "send needs the code of a process that waits for its restart",
-  cites: [
-    "process-reference",
-    "The deletion waits for that restart only if the process has to handle a send or a returned send, or restarts from its args."
-  ],
+  says: "A deletion waits for the restart of a process that has to handle a send or a returned send, " +
+    "or that restarts from its args.",
   applies: (step, facts) =>
     facts.steps("send").some(({ id, run, runs, target }) => {
       const parties = [run.name, target]
@@ -59,10 +57,8 @@ const AWAITED_RESTART: Allowance<Step> = {
 
 export const deletionRules: ReadonlyArray<Rule> = [{
   id: "start-returned",
-  cites: [
-    "process-reference",
-    "If the existing receiver has run self.stop, the send waits until that process is deleted, and then starts a new one."
-  ],
+  says: "A send with `start` starts its receiver. " +
+    "If the receiver is being deleted, the send waits, and then starts a new process.",
   needs: "stored turns",
   check: each(["send"], (send, facts) => {
     const returned = send.runs.find((run) => run.reason === "NotRegistered" && facts.fates.ofTurn(run) !== false)
@@ -71,7 +67,7 @@ export const deletionRules: ReadonlyArray<Rule> = [{
   })
 }, {
   id: "deleted-anyway",
-  cites: ["process-reference", "unregister fails with Unavailable, and the process resumes."],
+  says: "If the error of `unregister` says that the name stays registered, the process keeps its state.",
   needs: "stored turns",
   check: each(["unregister"], (refused, facts) => {
     const { id, target } = refused
@@ -84,7 +80,8 @@ export const deletionRules: ReadonlyArray<Rule> = [{
   })
 }, {
   id: "deletion-waits",
-  cites: ["guarantees", "A busy sender doesn't block a deletion"],
+  says: "`unregister` waits only while the process or a receiver of its sends is busy. " +
+    "A busy sender doesn't block a deletion.",
   needs: "intact database",
   check: each(["unregister"], (step, facts) => {
     const idleMs = longestIdleMs(

@@ -5,7 +5,7 @@ import * as P from "../program.ts"
 import * as T from "../timings.ts"
 import type { Facts } from "./facts.ts"
 import { Faults } from "./faults.ts"
-import { type Allowance, each, type Quotation, type Rule } from "./rule.ts"
+import { type Allowance, each, type Rule } from "./rule.ts"
 import {
   DISTURBING,
   extended,
@@ -44,9 +44,9 @@ const UNREACHED = [...TIMEOUTS, ...CUT_OFF, "IndexUnavailable"]
 const cause = (
   id: string,
   errors: ReadonlyArray<string>,
-  cites: Quotation,
+  says: string,
   applies: Allowance<Step>["applies"]
-): Allowance<Step> => ({ id, cites, applies: (step, facts) => errors.includes(step.error!) && applies(step, facts) })
+): Allowance<Step> => ({ id, says, applies: (step, facts) => errors.includes(step.error!) && applies(step, facts) })
 
 /** Streams and commits belong to one instance. */
 const belongsToInstance = (request: Step): boolean => is(request, "stream", "commit")
@@ -89,31 +89,33 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
   cause(
     "name has ended",
     ["NotRegistered", "Unregistered", "StartFailed", ...CUT_OFF],
-    ["process-reference", "If the process is deleted, queued messages fail with Stopped."],
+    "A request can fail if its process is deleted before or during the request.",
     (request, facts) => facts.mayEndDuring(request.target, request)
   ),
   cause(
     "name is not registered yet",
     ["NotRegistered"],
-    ["troubleshooting", "No process has this name."],
+    "A request fails with `NotRegistered` until the first registration of its name is complete.",
     (request, facts) => facts.isUnborn(request.target, request)
   ),
   cause(
     "node has formed its own cluster",
     ["NotRegistered"],
-    ["cluster-reference", "Clusters that formed separately merge in the same way."],
+    "A node that has started while it was cut off on gossip doesn't know the names of the other " +
+      "nodes until it meets them.",
     ({ run }, { faults }) => faults.hasStartedAlone(run)
   ),
   cause(
     "circular call",
     ["Reentrant"],
-    ["calls", "Sworm detects the cycle, and fails B's call with Reentrant."],
+    "A call from process code fails with `Reentrant` if its target is itself waiting for a request, " +
+      "and so may close a cycle.",
     (request, facts) => request.run.place !== "client" && isTargetWaiting(request, facts)
   ),
   cause(
     "full mailbox",
     ["MailboxFull"],
-    ["troubleshooting", "The process has too many queued messages"],
+    "A request fails with `MailboxFull` if other messages have filled the mailbox to its `mailboxCapacity`.",
     (request, facts) =>
       facts.program.options.mailboxCapacity !== undefined &&
       (!facts.isUndisturbed(request.target, request) ||
@@ -132,7 +134,8 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
   cause(
     "overloaded mailbox",
     ["MailboxFull"],
-    ["operate", "it accepts a call only if the handler can start within a quarter of the call's timeout."],
+    "A busy process rejects a call if it estimates that the handler can't start within a " +
+      "quarter of the call's timeout.",
     (request, facts) => {
       // A process estimates the wait in its mailbox from its earlier turns, and from the restarts between them.
       const earlier = facts.runs.filter((run) =>
@@ -145,10 +148,7 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
   cause(
     "stream on a full node",
     ["MailboxFull"],
-    [
-      "cluster-reference",
-      "a node rejects new streams, followers of views and WebSockets of Web.layer with Overloaded"
-    ],
+    "A node whose memory is full rejects new streams.",
     (request, { faults }) =>
       is(request, "stream") &&
       [request.run.node, ...faults.nodesOf(request.target, request)].some((node) => faults.isFull(node, request))
@@ -156,32 +156,32 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
   cause(
     "registration finds no room",
     ["TooManyProcesses"],
-    ["operate", "If all nodes are full, register fails with a TooManyProcesses error"],
+    "If no node has room, a request that has to register its process fails with `TooManyProcesses`.",
     (request, { faults }) => faults.lacksRoom(request)
   ),
-  cause(NO_ROOM.id, TIMEOUTS, NO_ROOM.cites, NO_ROOM.applies),
+  cause(NO_ROOM.id, TIMEOUTS, NO_ROOM.says, NO_ROOM.applies),
   cause(
     "turn has changed an old Ref",
     ["Encoding"],
-    ["process-reference", "A turn that changes the old Ref is rolled back, and fails with Encoding."],
+    "A turn that changes the `Ref` of an earlier instance is rolled back, and fails with `Encoding`.",
     ({ runs }) => runs.some(hasStaleChange)
   ),
   cause(
     "start has failed",
     ["StartFailed", "Crashed", ...CUT_OFF],
-    ["options", "How long init may take."],
+    "A request can fail if `acquire` or `init` fails or runs out of time while the request waits.",
     (request, facts) => startsOf(request, facts).some(({ outcome }) => outcome !== "ok")
   ),
   cause(
     "handler has died",
     ["Crashed"],
-    ["troubleshooting", "The handler died."],
+    "A request fails with `Crashed` if its handler doesn't reach its end.",
     ({ runs }) => runs.some((run) => !isComplete(run))
   ),
   cause(
     "process pauses",
     ["Crashed"],
-    ["supervisor", "During the pause, calls fail immediately with Crashed."],
+    "While a process pauses after too many crashes, calls fail with `Crashed`.",
     (request, facts) =>
       facts.failuresOf(request.target).some((atMs) =>
         intersect({ startMs: atMs, endMs: atMs + T.MAX_PAUSE_MS }, request)
@@ -190,7 +190,7 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
   cause(
     "process has crashed during the handler",
     ["Crashed", "OutcomeUnknown", "Timeout"],
-    ["troubleshooting", "The process was lost during the call."],
+    "A request can fail if its handler is cut short, or if other code crashes the process before the response.",
     (request, facts) =>
       request.runs.some((run) =>
         (!isComplete(run) && request.error !== "Timeout") || facts.crashesDuring(run, { ...run, endMs: request.endMs })
@@ -199,7 +199,7 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
   cause(
     "instance of a stream or a commit has closed",
     CUT_OFF,
-    ["guarantees", "It doesn't survive a crash or a move."],
+    "A stream or a `Process.commit` belongs to one instance, and can fail if that instance crashes, moves or closes.",
     (request, facts) =>
       belongsToInstance(request) &&
       (facts.faults.mayFreeze(request.target, request) || (is(request, "commit") && request.isLoose) ||
@@ -211,25 +211,27 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
   cause(
     "waits for the user's code",
     TIMEOUTS,
-    ["troubleshooting", "No response arrived in time."],
+    "A request times out if the user's code keeps it waiting for its whole timeout.",
     (request, facts) => hasReachedLimit(request, facts) && waitsForCode(request, facts)
   ),
   cause(
     "handler was interrupted",
     ["Timeout"],
-    ["guarantees", "A handler that is interrupted commits nothing."],
+    "A request whose handler was interrupted can fail with `Timeout`.",
     ({ runs }) => runs.some(({ outcome }) => outcome === "interrupted")
   ),
   cause(
     "deletion would wait for its caller",
     ["Unavailable"],
-    ["process-reference", "The same happens if a send of the worker is queued behind the calling handler"],
+    "`unregister` can fail with `Unavailable` if the calling handler holds up a send of the " +
+      "process that is to be deleted.",
     holdsUpSendOfTarget
   ),
   cause(
     "commit or shutdown waits for the user's code",
     ["OutcomeUnknown"],
-    ["processes", "Like a call, it can fail with a CallError"],
+    "A `Process.commit`, or a request to a node that shuts down, " +
+      "can fail with `OutcomeUnknown` if the user's code keeps it waiting.",
     (request, facts) =>
       (is(request, "commit") || facts.faults.onProcess(request.target, request, STOPPING).length > 0) &&
       waitsForCode(request, facts)
@@ -237,38 +239,40 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
   cause(
     "restart is delayed",
     [...TIMEOUTS, "MailboxFull"],
-    ["supervisor", "While a process waits to restart, calls to it wait until their timeout."],
+    "While a process waits for its restart, requests wait until their timeout, and can fill the mailbox.",
     (request, facts) => isBackingOff(request.target, request, facts)
   ),
   cause(
     "handler is partly committed",
     ["OutcomeUnknown"],
-    ["process-reference", "a retry of the outer call fails with OutcomeUnknown, even with the same idempotency key."],
+    "If a handler was cut short after a part of it was committed, " +
+      "a retry with the same key fails with `OutcomeUnknown`.",
     (request, facts) => facts.repeatsHalfDone(request)
   ),
   cause(
     "nested call rolled back",
     ["OutcomeUnknown"],
-    ["process-reference", "The outer handler then fails with OutcomeUnknown."],
+    "A call fails with `OutcomeUnknown` if the rollback of a nested call also affects the changes of its handler.",
     (request, facts) => request.runs.some((run) => facts.mayFailWithNested(run))
   ),
   cause(
     "stream waits for a handler",
     ["OutcomeUnknown"],
-    ["process-reference", "when the store rejects the write or takes more than 30 seconds."],
+    "A stream fails with `OutcomeUnknown` if a handler keeps its changes from being stored within the time limit.",
     (request, facts) => is(request, "stream") && lengthOf(request) >= T.STREAM_COMMIT_MS && waitsForCode(request, facts)
   ),
   cause(
     "handoff: false",
     ["OutcomeUnknown"],
-    ["process-reference", "Calls in progress may fail with OutcomeUnknown."],
+    "If a process in memory with `handoff: false` moves, its calls in progress can fail with `OutcomeUnknown`.",
     (request, { faults, program }) =>
       !program.durable && program.options.handoff === false && faults.mayFreeze(request.target, request)
   ),
   cause(
     "starts change each other",
     ["Unavailable"],
-    ["process-reference", "the change that closes the cycle fails immediately with Unavailable."],
+    "If two starting processes change each other's names, " +
+      "the change that closes the cycle fails immediately with `Unavailable`.",
     (step, facts) =>
       isStart(step.run) && is(step, ...P.NAMING) && lengthOf(step) < T.promptMs(facts.program) &&
       startsOf(step, facts).some((start) =>
@@ -278,17 +282,19 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
   cause(
     "handler unregisters its own process",
     ["Unavailable"],
-    ["process-reference", "A handler can't unregister its own process until Sworm has settled"],
+    "A handler that unregisters its own process can fail immediately with `Unavailable` if that " +
+      "process has made or received sends.",
     (step, facts) =>
       unregistersOwnSender(step, facts) && holdsMailbox(step.run) && lengthOf(step) < T.promptMs(facts.program)
   ),
-  cause(RETRIED_SEND.id, ["Unavailable"], RETRIED_SEND.cites, RETRIED_SEND.applies),
-  cause(RETRIED_START.id, TIMEOUTS, RETRIED_START.cites, RETRIED_START.applies),
-  cause(UNDETECTED_CYCLE.id, ["Unavailable"], UNDETECTED_CYCLE.cites, UNDETECTED_CYCLE.applies),
+  cause(RETRIED_SEND.id, ["Unavailable"], RETRIED_SEND.says, RETRIED_SEND.applies),
+  cause(RETRIED_START.id, TIMEOUTS, RETRIED_START.says, RETRIED_START.applies),
+  cause(UNDETECTED_CYCLE.id, ["Unavailable"], UNDETECTED_CYCLE.says, UNDETECTED_CYCLE.applies),
   cause(
     "index is being built",
     ["IndexUnavailable"],
-    ["guarantees", "Otherwise, the query fails with IndexUnavailable."],
+    "A query can fail with `IndexUnavailable` while hosts start or leave, " +
+      "since a host builds the index when it starts.",
     (request, { faults, history }) =>
       // The hosts build an index when they start.
       faults.during(request, STOPPING).length > 0 ||
@@ -297,7 +303,7 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
   cause(
     "own name in a hook",
     ["Unavailable"],
-    OWN_NAME_IN_HOOK.cites,
+    OWN_NAME_IN_HOOK.says,
     (step, facts) =>
       OWN_NAME_IN_HOOK.applies(step, facts) ||
       // Finalizers and fibers that outlive their instance follow the rule for the hook.
@@ -307,13 +313,13 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
   cause(
     "fault on its path",
     UNREACHED,
-    ["guarantees", "If a node doesn't respond, a registration can fail with Unavailable"],
+    "A request can fail if a node or the database on its path is lost or out of reach.",
     (request, { faults }) => faults.onRequest(request, [...ROUGH, "restartAll"]).length > 0
   ),
   cause(
     "own node or quorum is leaving",
     UNREACHED,
-    ["guarantees", "A graceful shutdown interrupts the remaining turns of a sworm together"],
+    "A request can fail if a graceful shutdown takes away the caller's node, its quorum or all nodes.",
     (request, { faults }) =>
       faults.uptimeOf(request.run).leavingMs <= request.endMs ||
       faults.during(request, STOPPING).some((fault) => faults.endsQuorum(fault, request.run.node)) ||
@@ -336,7 +342,7 @@ export const explainsCrowdFailure = (history: History, calls: Omit<Span, "id" | 
 
 const INTERRUPTION_CAUSES: ReadonlyArray<Allowance<Run>> = [{
   id: "caller has left",
-  cites: ["internals/programs", "Sworm interrupts a handler only if its caller has left or its process stops"],
+  says: "Sworm may interrupt a call whose caller has left or timed out, and the body of a `Process.commit`.",
   applies: (turn, facts) => {
     if (!isTurn(turn)) return false
     const { end, error, outcome } = turn.cause!
@@ -346,32 +352,32 @@ const INTERRUPTION_CAUSES: ReadonlyArray<Allowance<Run>> = [{
   }
 }, {
   id: "process stops",
-  cites: ["process-reference", "Sworm interrupts the running handler."],
+  says: "Sworm may interrupt a turn if its process crashes, is deleted, is struck by a fault or has two instances.",
   applies: (turn, facts) =>
     isTurn(turn) && (facts.crashesDuring(turn, turn) || facts.mayEndDuring(turn.name, turn) ||
       facts.faults.onProcess(turn.name, turn).length > 0 || facts.faults.isSplit(turn.name, turn))
 }, {
   id: "caller is out of reach",
-  cites: ["guarantees", "A handler that is interrupted commits nothing."],
+  says: "Sworm may interrupt a call if a fault strikes the node of its caller.",
   applies: (turn, { faults }) => turn.place === "call" && faults.onNode(turn.cause!.run.node, turn).length > 0
 }]
 
 const DEFECT_CAUSES: ReadonlyArray<Allowance<Step>> = [{
   id: "outside a turn",
-  cites: ["guarantees", "rejected: the operation fails, and the log says why."],
+  says: "Outside a turn, Sworm may reject a write to a collection, a send or a `Process.commit` with a defect.",
   // A crash ends a turn even if its handler resists.
   applies: (step, facts) =>
     is(step, ...P.ENTRY_WRITES, "send", "commit") &&
     (step.isLoose || step.end > step.run.end || facts.crashesDuring(step.run, extended(step.run, 0)))
 }, {
   id: "instance has closed",
-  cites: ["process-reference", "They wait while the store is unavailable, and die on any other error."],
+  says: "A read of a collection can die if its fiber has outlived the instance.",
   applies: (step, facts) => is(step, ...P.ENTRY_READS) && facts.outlivesInstance(step)
 }]
 
 export const errorRules: ReadonlyArray<Rule> = [{
   id: "needless-error",
-  cites: ["internals/programs", "Each error has a cause in the program, or in a fault that can cause this error."],
+  says: "Each error has a cause in the program, or in a fault that can cause this error.",
   needs: "intact database",
   check: each([...REQUESTS, ...QUICK, "unregister", "reset"], (request) => {
     const { error } = request
@@ -382,10 +388,7 @@ export const errorRules: ReadonlyArray<Rule> = [{
   unless: ERROR_CAUSES
 }, {
   id: "needless-interruption",
-  cites: [
-    "internals/programs",
-    "Sworm interrupts a handler only if its caller has left or its process stops, and never interrupts a client."
-  ],
+  says: "Sworm interrupts neither a handler nor a client without a cause.",
   needs: "intact database",
   check: ({ runs }) =>
     runs.filter((run) =>
@@ -395,7 +398,7 @@ export const errorRules: ReadonlyArray<Rule> = [{
   unless: INTERRUPTION_CAUSES
 }, {
   id: "defect",
-  cites: ["guarantees", "rejected: the operation fails, and the log says why."],
+  says: "No operation dies with a defect that the program hasn't raised on purpose.",
   needs: "always",
   check: ({ allSteps }) =>
     allSteps.filter((step) =>
@@ -404,7 +407,7 @@ export const errorRules: ReadonlyArray<Rule> = [{
   unless: DEFECT_CAUSES
 }, {
   id: "internal-error",
-  cites: ["internals/programs", "Sworm logs no exception of its own."],
+  says: "Sworm logs no exception of its own.",
   needs: "always",
   check: ({ history }) => history.reports.filter(({ text }) => /TypeError|RangeError|ReferenceError/.test(text))
 }]

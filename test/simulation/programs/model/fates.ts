@@ -1,5 +1,5 @@
 /**
- * What the manual promises for each change of a process that stores each turn, and what has become of the change. All three
+ * What Sworm promises for each change of a process that stores each turn, and what has become of the change. All three
  * verdicts are `true` for kept, `false` for not kept, and `undefined` if either is possible.
  */
 import type { Run, Step } from "../history.ts"
@@ -74,7 +74,7 @@ export class Fates {
     return element?.tick ?? (hasSeenEnd && !change.isFinalizer ? reader.end : Infinity)
   })
 
-  /** What the rules of stored data, and the table "What is stored when", say if nothing goes wrong. */
+  /** What becomes of a change if nothing goes wrong, which depends on the place of its code. */
   readonly normally = memoized((change): Verdict => {
     const { run } = change
     if (change.outcome !== "ok") return change.outcome === "died" ? false : undefined
@@ -99,14 +99,14 @@ export class Fates {
     return !(isMark && P.isOneOf(run.reason, ["Crashed", "Followed", "Ended"]))
   }
 
-  /** What the manual promises for a change, given what has gone wrong around it. */
+  /** What Sworm promises for a change, given what has gone wrong around it. */
   readonly promise = memoized((change): Verdict => {
     if (this.normally(change) !== true || this.acknowledgedAt(change) < Infinity) return this.normally(change)
     const mayBeLost = anyApplies(change.isLoose ? LOOSE_LOSSES : TURN_LOSSES, change, this.#facts)
     return (this.#facts.survives(change.run) && !mayBeLost) || undefined
   })
 
-  /** "Sworm can't undo a change in place while `run` is active." */
+  /** Sworm can't roll back an in-place mutation while `run` is active. */
   cannotBeUndone(change: Step): boolean {
     return is(change, "mutate") && P.hasHook(this.#facts.program, "run")
   }

@@ -240,7 +240,7 @@ export class Faults {
       new Set(pauses.map(({ node }) => node)).size > 1
   }
 
-  /** Whether a process may have two instances during a period, as the manual allows on gossip. */
+  /** Whether a process may have two instances during a period, which is possible only on gossip. */
   isSplit(name: string, period: Period): boolean {
     if (P.hasDefaultMajority(this.#program, name)) return this.#startsTwice(name, period)
     return this.#program.backend === "gossip" &&

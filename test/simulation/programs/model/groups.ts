@@ -45,10 +45,8 @@ const lostChangeOf = (facts: Facts, name: string, changes: ReadonlyArray<Step>, 
 
 const LOST_NAMINGS: ReadonlyArray<Allowance<Step>> = [{
   id: "merged after a partition",
-  cites: [
-    "cluster-reference",
-    "The surviving instance gets the groups, links and aliases of both instances, and the metadata of one."
-  ],
+  says: "When two instances in memory are merged, the survivor gets the groups and aliases of both, " +
+    "and the metadata of one.",
   applies: (change, { faults, program }) => {
     // The other side may start its instance only later in the same partition.
     const endMs = Math.max(change.endMs, ...faults.during(change, ISOLATING).map(({ endMs }) => endMs))
@@ -56,15 +54,14 @@ const LOST_NAMINGS: ReadonlyArray<Allowance<Step>> = [{
   }
 }, {
   id: "outage during a partition",
-  cites: [
-    "cluster-reference",
-    "a change made during a database outage can override a later change from the other side."
-  ],
+  says: "While a process has two instances, a change made during a database outage can override a " +
+    "later change from the other side.",
   applies: (change, { faults }) =>
     faults.isSplit(change.target, change) && faults.onProcess(change.target, change, STORE_OUTAGES).length > 0
 }, {
   id: "only reachable node lost",
-  cites: ["cluster-reference", "is lost if every node that knows the change stops before it can reach the others."],
+  says: "On gossip without a database, a change is lost if the only node that knows it stops before " +
+    "it can reach the others.",
   applies: (change, { faults, history, program }) => {
     const own = faults.uptimeOf(change.run)
     const untilExit = { ...change, endMs: own.endMs }
@@ -75,7 +72,7 @@ const LOST_NAMINGS: ReadonlyArray<Allowance<Step>> = [{
   }
 }, {
   id: "all nodes lost",
-  cites: ["cluster-reference", "survives unless the process fails permanently or all nodes are lost"],
+  says: "Without a database or a strict backend, a change of a group is lost with the last node of the cluster.",
   applies: (change, { faults, program }) =>
     program.backend !== "strict" && !program.durable && is(change, "join", "leave") &&
     faults.losesAllNodes(Infinity) && faults.during(since(change.startMs), [...KILLS, ...STOPPING]).length > 0
@@ -96,16 +93,15 @@ const membersDuring = (request: Step, facts: Facts): ReadonlyArray<string> =>
 
 const UNKNOWN_MEMBER: Allowance<Step> = {
   id: "node doesn't know the member",
-  cites: ["registry", "publish and multicall reach the members that are known to the calling node"],
+  says: "A node that has started while it was cut off on gossip doesn't know the members on other " +
+    "nodes until it meets them.",
   applies: ({ run }, { faults }) => faults.hasStartedAlone(run)
 }
 
 export const groupRules: ReadonlyArray<Rule> = [{
   id: "naming",
-  cites: [
-    "cluster-reference",
-    "with its metadata, groups, aliases and timers, survives unless the process fails permanently or all nodes are lost."
-  ],
+  says: "The metadata, groups and aliases of a process keep their last acknowledged change for as " +
+    "long as the process exists.",
   needs: "intact database",
   *check(facts) {
     for (const { groups, metadata, name, names } of facts.history.finalEntries) {
@@ -126,7 +122,7 @@ export const groupRules: ReadonlyArray<Rule> = [{
   unless: LOST_NAMINGS
 }, {
   id: "member-missed",
-  cites: ["registry", "multicall calls every member, and returns each member's success or failure"],
+  says: "`multicall` has a result for each member of the group, or reports that it couldn't list the members.",
   needs: "intact database",
   check: each(["multicall"], (call, facts) => {
     // A result with an empty name reports that the members could not be listed.
@@ -137,10 +133,7 @@ export const groupRules: ReadonlyArray<Rule> = [{
   unless: [UNKNOWN_MEMBER]
 }, {
   id: "subscriber-missed",
-  cites: [
-    "registry",
-    "publish sends a message to all processes in a group as a cast, and returns the number of recipients."
-  ],
+  says: "`publish` sends its message to each member of the group, or reports the omission with `CastDropped`.",
   needs: "intact database",
   check: each(["publish"], (publish, facts) => {
     const { count = Infinity, startMs } = publish

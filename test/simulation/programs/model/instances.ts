@@ -20,14 +20,14 @@ const commitsErrorOfShutdown = (call: Step, facts: Facts): boolean => {
 
 const UNINTERRUPTIBLE_CALLER: Allowance<Step> = {
   id: "uninterruptible caller",
-  cites: ["guarantees", "An uninterruptible handler of the same sworm"],
+  says: "A handler that resists its interruption can get the error of a call that the shutdown has interrupted.",
   applies: ({ run: { cause, steps } }) =>
     is(cause!, "uninterruptibleCall") || steps.some((step) => is(step, "uninterruptible", "ensuring", "fork"))
 }
 
 const REMOTE_CALLER: Allowance<Step> = {
   id: "caller on another node",
-  cites: ["guarantees", "on another node, can get the error of the interrupted call."],
+  says: "A handler on another node can get the error of a call that the shutdown has interrupted.",
 
   applies: (call, { faults, program }) => {
     const { run, runs } = call
@@ -39,13 +39,13 @@ const REMOTE_CALLER: Allowance<Step> = {
 
 const LINKED_CALLER: Allowance<Step> = {
   id: "linked caller",
-  cites: ["guarantees", "The handlers of a linked process can also get that error while its dependents close."],
+  says: "The handler of a linked process can get the error of an interrupted call while its dependents close.",
   applies: ({ end, run }, facts) => facts.isLinked(end) && run.place !== "timer" && run.place !== "send"
 }
 
 export const instanceRules: ReadonlyArray<Rule> = [{
   id: "end-says-idle",
-  cites: ["process-reference", "The process ran self.stop."],
+  says: "After a turn has run `self.stop`, the `stop` hook doesn't get the reason `Idle`.",
   needs: "stored turns",
   check: each(
     ["stop"],
@@ -58,10 +58,7 @@ export const instanceRules: ReadonlyArray<Rule> = [{
   )
 }, {
   id: "idle-change-lost",
-  cites: [
-    "internals/programs",
-    "A graceful shutdown stores the earlier changes of an Idle hook, even if the process is waking."
-  ],
+  says: "A graceful shutdown stores the earlier changes of an `Idle` hook, even if the process is waking.",
   needs: "stored turns",
   check: each(P.MARKS, (change, facts) => {
     const { run, startMs } = change
@@ -71,7 +68,7 @@ export const instanceRules: ReadonlyArray<Rule> = [{
   })
 }, {
   id: "held-lost",
-  cites: ["guarantees", "A stop hook that outlives shutdownTimeout can't change the next instance"],
+  says: "In every turn, `self.held` has the result of `acquire`, even if an earlier instance closes late.",
   needs: "always",
   check: ({ program, turns }) =>
     P.hasHook(program, "acquire")
@@ -80,7 +77,7 @@ export const instanceRules: ReadonlyArray<Rule> = [{
       : []
 }, {
   id: "run-evicted",
-  cites: ["processes", "by default, a type with run never sleeps"],
+  says: "Without an `idleTimeout`, a process doesn't go to sleep while its `run` is active.",
   needs: "always",
   check: each(
     ["poll", "wait"],
@@ -90,7 +87,8 @@ export const instanceRules: ReadonlyArray<Rule> = [{
   )
 }, {
   id: "shutdown-commits-error",
-  cites: ["guarantees", "A graceful shutdown interrupts the remaining turns of a sworm together"],
+  says: "A graceful shutdown interrupts the remaining turns of a sworm together, " +
+    "so no turn commits with the error of another.",
   needs: "stored turns",
   check: each(P.CALLS, (call, facts) => {
     const { end, error, run, runs, target } = call
@@ -102,7 +100,7 @@ export const instanceRules: ReadonlyArray<Rule> = [{
   unless: [UNINTERRUPTIBLE_CALLER, REMOTE_CALLER, LINKED_CALLER]
 }, {
   id: "closing-order",
-  cites: ["guarantees", "The order in which a node's sworms close fails no stored work."],
+  says: "No turn commits with an error that it got because another sworm of its node has closed first.",
   needs: "stored turns",
   check: each(
     ["relay"],

@@ -69,19 +69,19 @@ type Overlap = (run: Run, earlier: Run, facts: Facts) => boolean
 
 const OVERLAPS: ReadonlyArray<Omit<Allowance<Run>, "applies"> & { readonly explains: Overlap }> = [{
   id: "instance closes too slowly",
-  cites: [
-    "guarantees",
-    "Sworm waits for run, the stop hook and the finalizers together, for the process's shutdownTimeout."
-  ],
+  says: "The next instance may begin once the previous one has used up its `shutdownTimeout`. " +
+    "Unless that is zero, Sworm logs a warning.",
   explains: (run, earlier, facts) =>
     isOfLaterInstance(run, earlier, facts) && hasWaited(closeMsOf(run, facts), run, earlier, facts)
 }, {
   id: "execution ends too slowly",
-  cites: ["guarantees", "Each wait lasts for the process's shutdownTimeout, but at least one minute."],
+  says: "The next execution may begin, with a warning, once it has waited for `shutdownTimeout`, " +
+    "and for at least a minute.",
   explains: (run, earlier, facts) => hasWaited(Math.max(T.RUN_WAIT_MS, closeMsOf(run, facts)), run, earlier, facts)
 }, {
   id: "node leaves",
-  cites: ["guarantees", "a move waits for the hook and the finalizers only for handoffTimeout."],
+  says: "When a node leaves, another node waits for the old instance only until the move or the " +
+    "shutdown runs out of time.",
   explains: (run, earlier, facts) => {
     const { leavingMs } = facts.faults.uptimeOf(earlier)
     // A move that was waiting already when its node began to leave counts from the start of the close.
@@ -92,11 +92,11 @@ const OVERLAPS: ReadonlyArray<Omit<Allowance<Run>, "applies"> & { readonly expla
   }
 }, {
   id: "two instances on gossip",
-  cites: ["cluster-reference", "On gossip, two instances of a process can run at the same time in three situations"],
+  says: "While a process has two instances on gossip, each instance runs its own code.",
   explains: (run, earlier, { faults }) => run.node !== earlier.node && faults.isSplit(run.name, run)
 }, {
   id: "node is blocked",
-  cites: ["guarantees", "it can't close its resources while it is blocked."],
+  says: "A node that is blocked for more than half a lease can't close its instance before another node takes over.",
   explains: (run, earlier, { history }) =>
     run.node !== earlier.node &&
     history.faults.some((fault) =>
@@ -105,7 +105,7 @@ const OVERLAPS: ReadonlyArray<Omit<Allowance<Run>, "applies"> & { readonly expla
     )
 }, {
   id: "lease or quorum lost",
-  cites: ["guarantees", "A node doesn't wait for a node that it considers dead, or that has lost its lease or quorum."],
+  says: "A node doesn't wait for the instance on a node that has lost its lease or its quorum.",
   explains: (run, earlier, { faults, history }) => {
     const meanwhile = { ...earlier, endMs: run.startMs }
     const hasLostLease = faults.losesLease(earlier.node, meanwhile) &&
@@ -118,9 +118,9 @@ const OVERLAPS: ReadonlyArray<Omit<Allowance<Run>, "applies"> & { readonly expla
 }]
 
 /** Each allowance has to explain some overlap of the run, and the allowances together all of them. */
-const OVERLAP_ALLOWANCES: ReadonlyArray<Allowance<Run>> = OVERLAPS.map(({ cites, explains, id }) => ({
+const OVERLAP_ALLOWANCES: ReadonlyArray<Allowance<Run>> = OVERLAPS.map(({ explains, id, says }) => ({
   id,
-  cites,
+  says,
   applies: (run, facts) => {
     const earlier = predecessorsOf(run, facts)
     return earlier.some((one) => explains(run, one, facts)) &&
@@ -136,25 +136,21 @@ const overlapsOf = (...places: ReadonlyArray<Run["place"]>): Rule["check"] => (f
 
 export const lifetimeRules: ReadonlyArray<Rule> = [{
   id: "two-runs",
-  cites: [
-    "guarantees",
-    "The next execution of run begins only after the previous execution has ended and its scope has closed"
-  ],
+  says: "The next execution of `run` or of a singleton begins only after the previous one has ended " +
+    "and its scope has closed.",
   needs: "intact database",
   check: overlapsOf("run", "singleton"),
   unless: OVERLAP_ALLOWANCES
 }, {
   id: "two-acquires",
-  cites: ["processes", "When the process moves, the old node closes the resource before the new node opens it"],
+  says: "The next `acquire` of a process begins only after the previous instance has released its resources.",
   needs: "intact database",
   check: overlapsOf("acquire"),
   unless: OVERLAP_ALLOWANCES
 }, {
   id: "init-before-stop",
-  cites: [
-    "guarantees",
-    "If a move carries no state, the old instance's stop hook and finalizers end before the next init begins."
-  ],
+  says: "If a move carries no state, the `stop` hook of the old instance ends or runs out of time " +
+    "before the next `init` begins.",
   needs: "intact database",
   *check(facts) {
     for (const stop of facts.runs.filter(({ reason }) => reason === "Moved")) {
@@ -168,12 +164,12 @@ export const lifetimeRules: ReadonlyArray<Rule> = [{
   },
   unless: [{
     id: "two instances on gossip",
-    cites: ["cluster-reference", "On gossip, two instances of a process can run at the same time in three situations"],
+    says: "While a process has two instances on gossip, one can start while the other closes.",
     applies: (start: Run, { faults }: Facts) => faults.isSplit(start.name, start)
   }]
 }, {
   id: "silent-finalizer",
-  cites: ["process-reference", "If that time runs out, the hook fails or a finalizer dies, Sworm logs a warning."],
+  says: "If a finalizer of process code dies, Sworm logs a warning.",
   needs: "always",
   // The rate limit holds back all lines but the first, so only one line is certain.
   check: ({ faults, history, runs }) =>
@@ -182,10 +178,8 @@ export const lifetimeRules: ReadonlyArray<Rule> = [{
       .map((at) => ({ at, text: "a finalizer of its scope has died, and no node has logged that" }))
 }, {
   id: "init-beside-init",
-  cites: [
-    "guarantees",
-    "If a move carries no state, the old instance's stop hook and finalizers end before the next init begins."
-  ],
+  says: "If a process is moved during its start, the new node begins a fresh `init` only after the " +
+    "old `init` and its scope have ended.",
   needs: "intact database",
   check: (facts) =>
     facts.runs.filter(({ id, place, state }) => place === "init" && id === state.life).flatMap((at) =>
@@ -195,7 +189,7 @@ export const lifetimeRules: ReadonlyArray<Rule> = [{
   unless: OVERLAP_ALLOWANCES
 }, {
   id: "foreign-services",
-  cites: ["guarantees", "Process code gets the services of its layer, and nothing of its caller's"],
+  says: "Process code gets the services of its layer, and none of its caller's.",
   needs: "always",
   // The body of a commit is code of its caller.
   check: ({ runs }) =>

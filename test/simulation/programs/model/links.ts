@@ -56,16 +56,15 @@ const effectiveMsOf = (crash: Run, facts: Facts): number => {
 
 const SPLIT_LINK: Allowance<Run> = {
   id: "failure on a node that is cut off",
-  cites: [
-    "cluster-reference",
-    "An instance of the same process on the other side keeps running with its state and links"
-  ],
+  says:
+    "A failure on a node that is cut off from the other nodes or the database need not restart the linked processes.",
   applies: (run, { faults }) => faults.onNode(run.node, run, [...ISOLATING, "databaseOutage"]).length > 0
 }
 
 const UNORDERED_CLOSE: Allowance<Run> = {
   id: "no time to close in order",
-  cites: ["options", "How long a leaving node can take to hand off its processes."],
+  says: "A node closes its processes in any order once its shutdown runs out of time, " +
+    "or it loses its lease or its quorum.",
   applies: (stop, { faults }) =>
     stop.startMs >= faults.uptimeOf(stop).leavingMs + T.STANDSTILL_MS || faults.losesLease(stop.node, stop) ||
     faults.during(stop).some((fault) => faults.endsQuorum(fault, stop.node))
@@ -73,7 +72,7 @@ const UNORDERED_CLOSE: Allowance<Run> = {
 
 export const linkRules: ReadonlyArray<Rule> = [{
   id: "link-ignored",
-  cites: ["supervisor", "All other processes in the link also restart."],
+  says: "If a linked process crashes or its node is killed, the running processes that depend on it restart, too.",
   needs: "intact database",
   *check(facts) {
     const { history: { calmMs }, program: { names }, runs } = facts
@@ -109,7 +108,7 @@ export const linkRules: ReadonlyArray<Rule> = [{
   unless: [SPLIT_LINK]
 }, {
   id: "link-order",
-  cites: ["process-reference", "A linked process closes before the processes that it depends on."],
+  says: "In a graceful shutdown, a linked process closes before the processes that it depends on.",
   needs: "intact database",
   *check(facts) {
     const { faults, program, runs } = facts

@@ -21,7 +21,7 @@ const unblockedMsOf = (change: Step, fromMs: number, { runs }: Facts): number =>
   )
 }
 
-/** A change outside a turn is stored "within a second, or after the turn or restart that is in progress at that time". */
+/** A change outside a turn is stored within a second, or after the turn or restart that is in progress at that time. */
 const dueMsOf = (change: Step, facts: Facts): number =>
   unblockedMsOf(change, change.endMs + T.CHANGE_OUTSIDE_TURN_DELAY_MS, facts)
 
@@ -68,7 +68,7 @@ export const LOOSE_WARNING = /outside a turn is not stored|of a stream .* may be
 
 export const KILLED_NODE: Allowance<Step> = {
   id: "node killed",
-  cites: ["guarantees", "the change can be lost if the node is killed."],
+  says: "A change is lost if its node is killed before the change is stored.",
   applies: (change, facts) => {
     // A move carries a loose change to its target, which then has to store the change.
     const targets = facts.runs.filter((run) =>
@@ -84,19 +84,19 @@ export const KILLED_NODE: Allowance<Step> = {
 
 const LOST_LEASE: Allowance<Step> = {
   id: "lease or quorum lost",
-  cites: ["guarantees", "The node loses its lease or its quorum before the change is stored."],
+  says: "A change is lost if its node loses its lease or its quorum before the change is stored.",
   applies: (change, facts) => facts.faults.stopsProcesses(change.run.node, unstoredPeriodOf(change, facts))
 }
 
 const OTHER_INSTANCE: Allowance<Step> = {
   id: "two instances",
-  cites: ["guarantees", "Only one instance can store changes"],
+  says: "If a process has two instances, only one of them can store its changes.",
   applies: (change, facts) => facts.faults.isSplit(change.run.name, unstoredPeriodOf(change, facts))
 }
 
 const CRASH: Allowance<Step> = {
   id: "crash",
-  cites: ["guarantees", "The process crashes before the change is stored."],
+  says: "A change is lost if its process crashes before the change is stored.",
   applies: (change, facts) => {
     const [{ run }, period] = [change, unstoredPeriodOf(change, facts)]
     const hasCrashedItself = change.isLoose && run.place !== "stop" && facts.crashes.includes(run) &&
@@ -107,7 +107,7 @@ const CRASH: Allowance<Step> = {
 
 const CONCURRENT_ROLLBACK: Allowance<Step> = {
   id: "concurrent turn rolled back",
-  cites: ["guarantees", "The state was changed during a turn that is then rolled back."],
+  says: "A change by a stream or outside a turn is lost if it is made during a turn that is then rolled back.",
   applies: (change, facts) =>
     (change.isLoose || change.run.place === "stream") &&
     facts.runs.some((turn) =>
@@ -120,7 +120,7 @@ const CONCURRENT_ROLLBACK: Allowance<Step> = {
 
 const LATE_LAST_COMMIT: Allowance<Step> = {
   id: "no last commit",
-  cites: ["guarantees", "The node leaves the cluster, and can't store the change within five seconds."],
+  says: "A change is lost if its node leaves, and a turn or an outage keeps the node from storing the change in time.",
   applies: (change, facts) => {
     const { name, node } = change.run
     const { leavingMs } = facts.faults.uptimeOf(change.run)
@@ -145,12 +145,13 @@ export const TURN_LOSSES: ReadonlyArray<Allowance<Step>> = [
   CRASH,
   {
     id: "nested call rolled back",
-    cites: ["process-reference", "The outer handler then fails with OutcomeUnknown."],
+    says: "A turn is rolled back if the rollback of a nested call also affects the turn's changes.",
     applies: ({ run }, facts) => facts.mayFailWithNested(run)
   },
   {
     id: "stream is cut off after its reader's last element",
-    cites: ["guarantees", "Otherwise, the stream fails."],
+    says: "If a move or a shutdown ends a stream whose reader has all its elements, a later change can be lost, " +
+      "with a warning.",
     applies: (change, facts) => {
       const { cause: reader, name, place } = change.run
       return place === "stream" && reader!.received.length === reader!.operation.count &&
@@ -159,7 +160,7 @@ export const TURN_LOSSES: ReadonlyArray<Allowance<Step>> = [
   },
   {
     id: "write rejected",
-    cites: ["guarantees", "A change that the store rejects is rolled back."],
+    says: "A turn is rolled back if its write fails because the node can't reach the database.",
     applies: (change, facts) =>
       facts.faults.outagesOf(change.run.node).some((outage) =>
         outage.kind !== "stall" && intersect(outage, unstoredPeriodOf(change, facts))
@@ -192,20 +193,17 @@ export const LOOSE_LOSSES: ReadonlyArray<Allowance<Step>> = [
   CRASH,
   {
     id: "instance outlived",
-    cites: ["guarantees", "The fiber that makes the change has outlived its process."],
+    says: "A change is dropped if the fiber that makes it has outlived its instance.",
     applies: (change, facts) => facts.outlivesInstance(change)
   },
   {
     id: "state captured",
-    cites: ["guarantees", "A move or a graceful shutdown has already captured the state."],
+    says: "A change is dropped if a move or a graceful shutdown has already captured the state.",
     applies: (change, facts) => !isAwaited(change, facts) && isLeaving(change, facts)
   },
   {
     id: "start abandoned",
-    cites: [
-      "handoff",
-      "If anything fails before the old instance closes, the process keeps running on the old node."
-    ],
+    says: "A change by `acquire` or `init` is dropped if that start fails or is abandoned, as in a failed move.",
     applies: ({ run }, { faults, program, runs }) => {
       if (!isStart(run)) return false
       const init = runs.find(({ id, name, node, place }) =>

@@ -27,7 +27,8 @@ const sinceStartOf = (mark: Step, facts: Facts): Period => ({
 
 const OTHER_INSTANCE: Allowance<Step> = {
   id: "data of another instance",
-  cites: ["internals/storage", "or continues with the data of another instance"],
+  says: "The memo starts empty again when a process continues with the data of another instance, " +
+    "after a merge or a correction.",
   applies: (mark, facts) => {
     const sinceStart = sinceStartOf(mark, facts)
     const isCorrected = facts.faults.during(sinceStart, ["correction"]).some(({ name }) => name === mark.target)
@@ -47,7 +48,7 @@ const isAnsweredByNextInstance = (mark: Step, facts: Facts): boolean =>
 
 export const memoRules: ReadonlyArray<Rule> = [{
   id: "memo-differs",
-  cites: ["internals/storage", "The memo rolls back with a turn, and is never encoded."],
+  says: "The memo has the changes that its instance has committed, and rolls back with a turn.",
   needs: "stored turns",
   check: each(
     P.MARKS,
@@ -58,7 +59,7 @@ export const memoRules: ReadonlyArray<Rule> = [{
   unless: [OTHER_INSTANCE]
 }, {
   id: "memo-unreported",
-  cites: ["internals/storage", "Its listener gets the stored value after each commit, before the response leaves"],
+  says: "The listener of a memo gets the stored value after each commit, before the caller gets its response.",
   needs: "stored turns",
   check: each(
     P.MARKS,
@@ -69,7 +70,7 @@ export const memoRules: ReadonlyArray<Rule> = [{
   )
 }, {
   id: "memo-unstored",
-  cites: ["internals/storage", "and never gets the value of a turn that is rolled back."],
+  says: "The listener of a memo never gets the value of a turn that is rolled back.",
   needs: "stored turns",
   check: each(
     P.MARKS,

@@ -35,7 +35,7 @@ const finalDownsOf = ({ monitored = [] }: Step) =>
 
 export const nameRules: ReadonlyArray<Rule> = [{
   id: "deleted",
-  cites: ["guarantees", "Only an explicit command deletes"],
+  says: "Only an explicit command, an expired lease or the restart policy deletes the stored state of a process.",
   needs: "stored turns",
   *check(facts) {
     for (
@@ -54,7 +54,7 @@ export const nameRules: ReadonlyArray<Rule> = [{
   }
 }, {
   id: "end-lost",
-  cites: ["guarantees", "An unregistered process never runs again."],
+  says: "A process whose deletion has been acknowledged never runs again.",
   needs: "stored turns",
   *check(facts) {
     const { fates } = facts
@@ -78,11 +78,11 @@ export const nameRules: ReadonlyArray<Rule> = [{
   }
 }, {
   id: "healthy-instance-ended",
-  cites: ["cluster-reference", "A failure ends only the instance that failed."],
+  says: "A failure ends only the instance that has failed, and never deletes a healthy instance on another node.",
   needs: "intact database",
   *check(facts) {
     for (const end of unaskedEnds(facts).filter(({ name }) => P.leaseOf(facts.program, name) === undefined)) {
-      // "On gossip, the process is "temporary" and has snapshots in a shared store, so its crash deletes the stored state."
+      // On gossip, the crash of a durable "temporary" process deletes the stored state that its instances share.
       const { backend, durable, options } = facts.program
       const sharesEnd = durable && backend !== "strict" && options.restart === "temporary"
       // The deletion of a crashed "temporary" process waits for its sends, and the process can move meanwhile.
@@ -103,7 +103,7 @@ export const nameRules: ReadonlyArray<Rule> = [{
   }
 }, {
   id: "lease-early",
-  cites: ["guarantees", "A name stays registered if its lease is renewed in time."],
+  says: "A name stays registered for as long as its lease is renewed in time.",
   needs: "intact database",
   *check(facts) {
     for (
@@ -126,7 +126,7 @@ export const nameRules: ReadonlyArray<Rule> = [{
   }
 }, {
   id: "false-end",
-  cites: ["guarantees", "A durable process exists until it is deleted."],
+  says: "A monitor reports a final `Down` only if the process or the monitored alias has ended.",
   needs: "intact database",
   check: each(["monitor"], (monitor, facts) => {
     const { calmTick } = facts.history
@@ -138,7 +138,7 @@ export const nameRules: ReadonlyArray<Rule> = [{
   })
 }, {
   id: "replace-ends",
-  cites: ["process-reference", "A replacement keeps the name registered, so a monitor reports no final Down"],
+  says: "The replacement of an adopted process keeps the name registered, so a monitor reports no final `Down`.",
   needs: "intact database",
   check: each(["monitor"], (monitor, facts) => {
     if (monitor.target !== P.ADOPTED || facts.faults.during(since(monitor.startMs), DISTURBING).length > 0) return false

@@ -1,10 +1,10 @@
-/** A rule of the model checks one sentence of the manual against a history. An allowance is an exception that the manual states. */
+/**
+ * A rule of the model checks one promise against a history, and an allowance is an exception to a rule. A new exception needs a limit
+ * in a docstring, or an entry in `knownFailures.ts`, and never a sentence in a guide.
+ */
 import type { Run, Step } from "../history.ts"
 import type { OperationKind } from "../program.ts"
 import type { Facts } from "./facts.ts"
-
-/** The page in `docs`, and its sentence without markup. A test verifies the quotation. */
-export type Quotation = readonly [page: string, sentence: string]
 
 export interface Finding {
   /** The step or run that breaks the rule, if there is one. */
@@ -14,14 +14,16 @@ export interface Finding {
 
 export interface Allowance<At> {
   readonly id: string
-  readonly cites: Quotation
+  /** The exception, as a sentence that names its cause. */
+  readonly says: string
   /** Whether the history has the cause of the exception, for this process and at this time. A warning of Sworm is no cause. */
   applies(at: At, facts: Facts): boolean
 }
 
 export interface Rule {
   readonly id: string
-  readonly cites: Quotation
+  /** The promise, as a sentence. The report of a failing seed prints it. */
+  readonly says: string
   /**
    * The histories that the rule judges. `"stored turns"`: those of the recommended setup. `"intact database"`: those of all setups.
    * `"always"`: also those in which the database has lost confirmed writes.

@@ -1,4 +1,4 @@
-/** The rules for the state of a process that doesn't store each turn. The allowances are the rows of "What survives what". */
+/** The rules for the state of a process that doesn't store each turn. The allowances list the ways to lose such a state. */
 import { isTurn, type Run, type Step, type Uptime } from "../history.ts"
 import * as P from "../program.ts"
 import * as T from "../timings.ts"
@@ -109,7 +109,8 @@ const isHandedOver = (atMs: number, mark: Step, facts: Facts): boolean =>
 
 const KILLED_HOLDER: Allowance<Step> = {
   id: "node killed",
-  cites: ["cluster-reference", "The process crashes, or its node is lost"],
+  says: "A change is lost with a killed node, unless a snapshot on a reachable replica or a " +
+    "completed handover has the change.",
   applies: (mark, facts) =>
     holdersOf(mark, facts).some((holder) =>
       holder.isKilled &&
@@ -123,7 +124,7 @@ const KILLED_HOLDER: Allowance<Step> = {
 /** A stalled node reports its states when it continues, so a kill during the stall prevents the report. */
 const KILLED_IN_STALL: Allowance<Step> = {
   id: "node killed during its stall",
-  cites: ["cluster-reference", "The only exception is a killed node"],
+  says: "A node that is killed during a stall can't report the loss of the states that only it had.",
   applies: (mark, facts) =>
     holdersOf(mark, facts).some((holder) =>
       holder.isKilled &&
@@ -137,7 +138,7 @@ const KILLED_IN_STALL: Allowance<Step> = {
 
 const WITHOUT_HANDOFF: Allowance<Step> = {
   id: "handoff: false",
-  cites: ["process-reference", "With handoff: false, every move discards the state"],
+  says: "With `handoff: false`, every move discards the state, without a report.",
   applies: (mark, facts) =>
     !facts.program.durable && facts.program.options.handoff === false &&
     (witnessesOf(mark, facts).some(({ reason }) => reason === "Moved") ||
@@ -160,7 +161,7 @@ const leavingHoldersOf = (mark: Step, facts: Facts): ReadonlyArray<Uptime> =>
 
 const STATE_LOSSES: ReadonlyArray<Allowance<Step>> = [KILLED_HOLDER, WITHOUT_HANDOFF, {
   id: "crash",
-  cites: ["cluster-reference", "The process crashes, or its node is lost"],
+  says: "A crash loses the changes that no snapshot has yet.",
   applies: (mark, facts) => {
     const period = lossPeriodOf(mark, facts)
     const crashes = facts.crashes.filter((crash) =>
@@ -174,19 +175,17 @@ const STATE_LOSSES: ReadonlyArray<Allowance<Step>> = [KILLED_HOLDER, WITHOUT_HAN
   }
 }, {
   id: "permanent failure",
-  cites: ["cluster-reference", "The process exceeds its restart limit"],
+  says: "A process without snapshots loses its state when it exceeds its restart limit.",
   applies: ({ target }, facts) => facts.hasFailedForGood(target, Infinity)
 }, {
   id: "temporary process",
-  cites: [
-    "cluster-reference",
-    'When a "temporary" process crashes, Sworm deletes both its registration and its state.'
-  ],
+  says: 'When a `"temporary"` process crashes, Sworm deletes both its registration and its state.',
   applies: ({ run, target }, facts) =>
     facts.program.options.restart === "temporary" && facts.crashesOf(target).some(({ end }) => end > run.id)
 }, {
   id: "last node leaves",
-  cites: ["cluster-reference", "the last node that hosts the sworm leaves"],
+  says: "A state is lost if its node leaves while no other node can take the process, " +
+    "and no reachable snapshot has the state.",
   applies: (mark, facts) =>
     leavingHoldersOf(mark, facts).some((holder) =>
       !hasTarget(holder, facts) &&
@@ -197,10 +196,8 @@ const STATE_LOSSES: ReadonlyArray<Allowance<Step>> = [KILLED_HOLDER, WITHOUT_HAN
     )
 }, {
   id: "no node has room",
-  cites: [
-    "cluster-reference",
-    "A leaving node keeps offering its processes until its shutdown times out, and emits StateLost"
-  ],
+  says: "A change that no snapshot has is lost if its node leaves, " +
+    "and no other node has room before the shutdown times out.",
   applies: (mark, facts) =>
     !facts.program.durable &&
     leavingHoldersOf(mark, facts).some(({ endMs, leavingMs, node }) =>
@@ -212,7 +209,7 @@ const STATE_LOSSES: ReadonlyArray<Allowance<Step>> = [KILLED_HOLDER, WITHOUT_HAN
     )
 }, {
   id: "shutdown delayed",
-  cites: ["cluster-reference", "This row also applies if a process hasn't closed when a shutdown runs out of time"],
+  says: "A change that no snapshot has is lost if the user's code keeps the process busy until the shutdown times out.",
   applies: (mark, facts) =>
     leavingHoldersOf(mark, facts).some(({ leavingMs }) => {
       const limitMs = facts.program.durable ? T.LAST_COMMIT_MS : T.STANDSTILL_MS
@@ -221,11 +218,12 @@ const STATE_LOSSES: ReadonlyArray<Allowance<Step>> = [KILLED_HOLDER, WITHOUT_HAN
     })
 }, {
   id: "partition on gossip",
-  cites: ["cluster-reference", "On gossip, the network is partitioned or nodes stall until they count as dead"],
+  says: "If a process has two instances on gossip, the merge can discard the changes of one.",
   applies: (mark, facts) => facts.faults.isSplit(mark.target, lossPeriodOf(mark, facts))
 }, {
   id: "deleted by a node that was cut off",
-  cites: ["cluster-reference", "If a node is cut off before it has stored a self.stop"],
+  says: "A node that was cut off before it stored a `self.stop` can delete the next instance on its return, " +
+    "and emits `StateDropped`.",
   applies: (mark, facts) =>
     !facts.program.durable && facts.program.backend === "strict" &&
     facts.steps("stop").some((stop) =>
@@ -238,7 +236,8 @@ const STATE_LOSSES: ReadonlyArray<Allowance<Step>> = [KILLED_HOLDER, WITHOUT_HAN
     )
 }, {
   id: "taken over during a stall",
-  cites: ["cluster-reference", "or if a node on a strict backend stalls until another node takes over."],
+  says: "If another node takes over from a stalled node, " +
+    "the stalled instance loses the changes that only its own handlers have seen.",
   applies: ({ id, run, target }, facts) => {
     // Only the handlers of the stalled instance have got a response. A client would not get one without a lease.
     const outer = run.cause?.run
@@ -251,10 +250,8 @@ const STATE_LOSSES: ReadonlyArray<Allowance<Step>> = [KILLED_HOLDER, WITHOUT_HAN
   }
 }, {
   id: "previous node out of reach",
-  cites: [
-    "cluster-reference",
-    "The next instance continues from that state if it can reach the node when it starts, and no other instance has run in between."
-  ],
+  says:
+    "The state on a node without a lease or quorum is lost if the next instance can't reach that node when it starts.",
   applies: (mark, facts) => {
     const period = lossPeriodOf(mark, facts)
     const starts = facts.runs.filter((run) => run.name === mark.target && isStart(run) && run.id > mark.id)
@@ -285,7 +282,8 @@ const isCutOff = (turn: Run, facts: Facts): boolean => {
 
 const PARTLY_COMMITTED: Allowance<Step> = {
   id: "partly committed",
-  cites: ["cluster-reference", "and so do the changes of a handler that is partially committed"],
+  says: "The changes that a reentrant call or a concurrent stream has committed stay, " +
+    "even if the handler is then interrupted.",
   applies: ({ run }, facts) =>
     facts.mayBeSplit(run) ||
     facts.runs.some((one) => one.place === "stream" && one.name === run.name && overlap(one, run))
@@ -297,13 +295,13 @@ const unstoredLosses = (facts: Facts): ReadonlyArray<Step> => facts.program.dura
 
 export const stateRules: ReadonlyArray<Rule> = [{
   id: "state-lost",
-  cites: ["cluster-reference", "every change for which a caller received a response."],
+  says: "A process in memory keeps every change for which a caller has received a response.",
   needs: "intact database",
   check: (facts) => unstoredLosses(facts).map((at) => ({ at, text: "the change is lost" })),
   unless: STATE_LOSSES
 }, {
   id: "half-turn-kept",
-  cites: ["cluster-reference", "The node keeps the state as it was between two turns."],
+  says: "A node that loses its lease or its quorum keeps the state as it was between two turns.",
   needs: "intact database",
   check: each(
     ["mark"],
@@ -314,16 +312,13 @@ export const stateRules: ReadonlyArray<Rule> = [{
   unless: [PARTLY_COMMITTED]
 }, {
   id: "silent-loss",
-  cites: [
-    "cluster-reference",
-    "Whenever a running process loses its state, its current node or its next node logs the loss"
-  ],
+  says: "Whenever a process in memory loses an acknowledged change, an event or a warning reports the loss.",
   needs: "intact database",
   check: (facts) =>
     unstoredLosses(facts).filter((mark) => !facts.isReported(mark.target, mark.run.startMs, LOSS_REPORTS))
       .map((at) => ({ at, text: "nothing reports its loss" })),
   unless: [
-    { ...KILLED_HOLDER, cites: ["cluster-reference", "The only exception is a killed node"] },
+    { ...KILLED_HOLDER, says: "A node that is killed can't report the loss of the states that only it had." },
     KILLED_IN_STALL,
     WITHOUT_HANDOFF
   ]

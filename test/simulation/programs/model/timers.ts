@@ -50,7 +50,7 @@ const delaysDeletion = (send: Step, name: string, { endMs, startMs }: Period, fa
 
 const LATE_TIMERS: ReadonlyArray<Allowance<Run>> = [{
   id: "no node runs the process",
-  cites: ["guarantees", "A timer that comes due while no node runs the process fires as soon as a node does."],
+  says: "A timer waits while a fault or a delayed restart keeps its process from running.",
   applies: (firing, facts) => {
     const period = { ...delayOf(firing), startMs: delayOf(firing).startMs - T.promptMs(facts.program) }
     return facts.faults.onWork(firing.name, period).some((fault) => !onlyDelaysWaking(fault, firing, facts)) ||
@@ -58,14 +58,11 @@ const LATE_TIMERS: ReadonlyArray<Allowance<Run>> = [{
   }
 }, {
   id: "no node has room",
-  cites: [
-    "cluster-reference",
-    "While no node has room, sleeping processes with due timers stay asleep, and their timers fire late."
-  ],
+  says: "A timer waits while no node has room to start its process or to replicate its turn.",
   applies: (firing, { faults }) => faults.waitsForRoom(firing.name, delayOf(firing))
 }, {
   id: "deletion waits for sends",
-  cites: ["process-reference", "The process rejects calls, and its timers wait."],
+  says: "The timers of a process wait while `unregister` waits for its sends.",
   applies: (firing, facts) => {
     const { name } = firing
     const isExplainedBy = ({ endMs, startMs }: Period): boolean =>
@@ -82,7 +79,7 @@ const LATE_TIMERS: ReadonlyArray<Allowance<Run>> = [{
   }
 }, {
   id: "partition",
-  cites: ["guarantees", "delays the timer of a sleeping process by about ten seconds at most"],
+  says: "A network partition can delay the timer of a sleeping process until a host looks for overdue timers itself.",
   applies: (firing, facts) =>
     facts.faults.onWork(firing.name, delayOf(firing)).length > 0 &&
     longestIdleMs([firing.name], delayOf(firing), facts) <= T.BACKSTOP_DELAY_MS + T.promptMs(facts.program)
@@ -128,24 +125,26 @@ const isCutOff = (change: Step, facts: Facts): boolean => {
 
 const DISCARDED_TIMERS: ReadonlyArray<Allowance<Step>> = [{
   id: "crash before the timer is stored",
-  cites: ["guarantees", "The process crashes before the change is stored."],
+  says: "With a snapshot after each call, a crash discards a timer that was set outside a turn and " +
+    "isn't stored yet, with a warning.",
   applies: (set, facts) =>
     isDiscarded(set, facts) && facts.crashesDuring(set.run, extended(set, T.CHANGE_OUTSIDE_TURN_DELAY_MS))
 }, {
   id: "turn crashes with its nested call",
-  cites: ["process-reference", "If a nested handler dies, the outer handler is interrupted"],
+  says: "If a nested handler dies, the outer turn is rolled back with the timers that it has set.",
   applies: (set, facts) =>
     facts.program.options.snapshot?.every === "call" && set.run.cause?.error === "Crashed" &&
     facts.fates.acknowledgedAt(set) === Infinity && facts.nestedIn(set.run).some(({ outcome }) => outcome === "died")
 }, {
   id: "stream fails with its timer",
-  cites: ["guarantees", "Otherwise, the stream fails."],
+  says: "A stream that fails because its changes were rolled back loses the timers that it has set, with a warning.",
   applies: (set, facts) => isDiscarded(set, facts) && isRolledBackStream(set.run, facts)
 }]
 
 export const timerRules: ReadonlyArray<Rule> = [{
   id: "timer-lost",
-  cites: ["guarantees", "A timer fires at least once, and its turn commits once."],
+  says: "A stored timer fires until it is replaced or cancelled. " +
+    "A one-shot timer commits a turn, or is reported by `TimerFailed`.",
   needs: "stored turns",
   check: each(P.TIMER_SETS, (set, facts) => {
     const { fates } = facts
@@ -161,7 +160,7 @@ export const timerRules: ReadonlyArray<Rule> = [{
   })
 }, {
   id: "unstored-timer-lost",
-  cites: ["cluster-reference", "Setting or cancelling a timer takes effect immediately."],
+  says: "A timer of a process in memory fires, unless it is replaced, the process ends, or a fault cuts off its node.",
   needs: "intact database",
   check: each(P.TIMER_SETS, (set, facts) => {
     // A freeze waits for handlers, but not for the forks that outlive them.
@@ -178,10 +177,7 @@ export const timerRules: ReadonlyArray<Rule> = [{
   unless: DISCARDED_TIMERS
 }, {
   id: "timer-half-done",
-  cites: [
-    "guarantees",
-    "A timer whose handler is cut short after a reentrant call fires again, or is reported by TimerFailed."
-  ],
+  says: "A timer whose handler is cut short after a reentrant call fires again, or is reported by `TimerFailed`.",
   needs: "stored turns",
   check: each(["after"], (set, facts) => {
     const isReplaced = rivalsOf(set, facts).some((other) =>
@@ -195,17 +191,14 @@ export const timerRules: ReadonlyArray<Rule> = [{
   })
 }, {
   id: "timer-twice",
-  cites: ["guarantees", "If a timer caused the turn, the commit also records that the timer has fired."],
+  says: "A one-shot timer commits at most one turn.",
   needs: "stored turns",
   check: (facts) =>
     facts.steps("after").flatMap(({ runs }) => runs.filter((firing) => facts.fates.ofTurn(firing)).slice(1))
       .map((at) => ({ at, text: "an earlier turn of its timer has committed, too" }))
 }, {
   id: "timer-reruns",
-  cites: [
-    "guarantees",
-    "The side of a network partition that can't commit runs a timer's handler at most once for each due time."
-  ],
+  says: "The side of a network partition that can't commit runs a timer's handler at most once for each due time.",
   needs: "stored turns",
   check: each(["after"], ({ runs }, facts) => {
     const isolated = runs.filter((firing) =>
@@ -218,7 +211,7 @@ export const timerRules: ReadonlyArray<Rule> = [{
   })
 }, {
   id: "timer-unlisted",
-  cites: ["process-reference", "The list includes the changes that the running handler has made."],
+  says: "The list of timers includes the changes that the running handler has made.",
   needs: "always",
   check: each(P.TIMER_CHANGES, (change, facts) => {
     const { isLoose, listed, operation, run } = change
@@ -231,7 +224,7 @@ export const timerRules: ReadonlyArray<Rule> = [{
   })
 }, {
   id: "timer-early",
-  cites: ["internals/programs", "No timer fires before it is due."],
+  says: "No timer fires before it is due.",
   needs: "intact database",
   check: each(
     ["after", "every"],
@@ -241,7 +234,7 @@ export const timerRules: ReadonlyArray<Rule> = [{
   )
 }, {
   id: "timer-late",
-  cites: ["timers", "An overdue timer fires as soon as possible."],
+  says: "A timer that is due fires as soon as its process is free.",
   needs: "intact database",
   *check(facts) {
     for (const set of facts.steps(...P.TIMER_SETS)) {
@@ -261,14 +254,14 @@ export const timerRules: ReadonlyArray<Rule> = [{
   unless: LATE_TIMERS
 }, {
   id: "woken-without-room",
-  cites: ["cluster-reference", `Each node loads the names of at most ${MAX_UNSTARTED} of them per sworm.`],
+  says: `A full node loads the names of at most ${MAX_UNSTARTED} sleeping processes of a sworm for their due timers.`,
   needs: "intact database",
   check: ({ history }) =>
     history.faults.filter(({ woken = 0 }) => woken > MAX_UNSTARTED)
       .map(({ woken }) => ({ text: `the full node has woken ${woken} processes` }))
 }, {
   id: "timer-backoff",
-  cites: ["guarantees", "A timer whose handler dies is retried after 1, 2, 4, 8, 16 and 32 seconds."],
+  says: "A timer whose handler dies is retried after pauses that begin at one second, and double each time.",
   needs: "stored turns",
   check: each(["after", "every"], (set, facts) => {
     const { runs, target } = set
@@ -284,7 +277,7 @@ export const timerRules: ReadonlyArray<Rule> = [{
   })
 }, {
   id: "run-not-retried",
-  cites: ["guarantees", "Each run begins again with the shortest delay."],
+  says: "Each failed run of a cron timer is retried, beginning again with the shortest pause.",
   needs: "stored turns",
   check: each(["cron"], (set, facts) => {
     const { runs, target } = set
@@ -300,7 +293,7 @@ export const timerRules: ReadonlyArray<Rule> = [{
   })
 }, {
   id: "timer-error-silent",
-  cites: ["guarantees", "Sworm reports the error with TimerFailed."],
+  says: "If the handler of a timer fails with an error, Sworm reports the error with `TimerFailed`.",
   needs: "stored turns",
   check: each(P.TIMER_SETS, ({ runs, target }, facts) =>
     !facts.mayEnd(target, Infinity) &&
@@ -311,10 +304,7 @@ export const timerRules: ReadonlyArray<Rule> = [{
     ) && "its error was not reported")
 }, {
   id: "timer-postponed",
-  cites: [
-    "guarantees",
-    "if init sets an overdue timer again, or run does so between turns, the overdue timer still fires"
-  ],
+  says: "An overdue timer that has woken its process still fires if `init` or `run` sets the timer again.",
   needs: "stored turns",
   check: each(["after"], (set, facts) => {
     const [again, next] = rivalsOf(set, facts).filter(({ id }) => id > set.id)
@@ -331,7 +321,8 @@ export const timerRules: ReadonlyArray<Rule> = [{
   })
 }, {
   id: "first-tick-skipped",
-  cites: ["guarantees", "A timer that comes due while no node runs the process fires as soon as a node does."],
+  says: "If the first tick of a repeating timer comes due while no node runs the process, " +
+    "it fires as soon as a node does.",
   needs: "stored turns",
   check: each(["every"], (set, facts) => {
     const [first] = set.runs
@@ -348,7 +339,7 @@ export const timerRules: ReadonlyArray<Rule> = [{
   })
 }, {
   id: "timer-replaced",
-  cites: ["guarantees", "Replacing or cancelling a timer drops its waiting message."],
+  says: "A timer that was replaced or cancelled doesn't fire, even if its message was already waiting.",
   needs: "stored turns",
   check: each(P.TIMER_SETS, (set, facts) => {
     const later = rivalsOf(set, facts).filter((other) => other.id > set.end && lifeOf(other) === lifeOf(set))
@@ -362,10 +353,7 @@ export const timerRules: ReadonlyArray<Rule> = [{
   })
 }, {
   id: "timer-of-ended-life",
-  cites: [
-    "guarantees",
-    "A new process inherits nothing from a deleted process of the same name: no state, alias, group, lease or timer."
-  ],
+  says: "A new process inherits no timer from a deleted process of the same name.",
   needs: "stored turns",
   check: each(
     P.TIMER_SETS,
@@ -378,7 +366,7 @@ export const timerRules: ReadonlyArray<Rule> = [{
   )
 }, {
   id: "timer-without-first-state",
-  cites: ["guarantees", "If init sets a timer, the state is stored together with that timer."],
+  says: "If `init` sets a timer, the state is stored together with that timer.",
   needs: "stored turns",
   check: each(P.TIMER_SETS, (set, facts) => {
     // A reset and the end of a permanent process replace only the state.
@@ -391,7 +379,8 @@ export const timerRules: ReadonlyArray<Rule> = [{
   })
 }, {
   id: "send-once",
-  cites: ["guarantees", "A send either changes its receiver once or is returned to its sender once."],
+  says: "A stored send changes its receiver once or is returned to its sender once, " +
+    "unless `SendsDropped` reports its loss.",
   needs: "stored turns",
   check: each(["send"], (send, facts) => {
     const { fates } = facts
@@ -403,7 +392,7 @@ export const timerRules: ReadonlyArray<Rule> = [{
   })
 }, {
   id: "send-order",
-  cites: ["guarantees", "Sends stay in order for each sender and receiving name."],
+  says: "Sends stay in order for each sender and receiving name.",
   needs: "stored turns",
   check: each(["send"], (send, facts) => {
     const arrivalOf = ({ runs }: Step) => runs.find((run) => run.place === "send" && facts.fates.ofTurn(run))?.id ?? NaN
@@ -415,10 +404,8 @@ export const timerRules: ReadonlyArray<Rule> = [{
   })
 }, {
   id: "send-returned",
-  cites: [
-    "guarantees",
-    "If the message came from self.send, a declared error rolls the turn back instead, and the send is returned to its sender."
-  ],
+  says: "A send is returned only if its handler fails with a declared error or dies in all attempts, " +
+    "or if its receiver is missing or can't start.",
   needs: "stored turns",
   check: each(["send"], (send, facts) => {
     const back = send.runs.find(({ place }) => place === "returned")

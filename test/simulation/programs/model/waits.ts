@@ -74,22 +74,19 @@ export const isBackingOff = (name: string, period: Period, facts: Facts): boolea
 
 export const DISTURBED_REQUEST: Allowance<Step> = {
   id: "fault on its path",
-  cites: ["postgres", "Writes, registrations, moves and failovers wait"],
+  says: "A request can wait while a node or the database on its path is struck by a fault, or recovers from one.",
   applies: (request, { faults }) => faults.onRequest(request).length > 0
 }
 
 export const NO_ROOM: Allowance<Step> = {
   id: "no node has room",
-  cites: [
-    "operate",
-    "A full node starts no more processes, accepts none from leaving nodes, and uses only a small reserve for further snapshots"
-  ],
+  says: "A request waits while no node has room to start its process or to replicate its turn.",
   applies: (request, facts) => subjectsOf(request, facts).some((name) => facts.faults.waitsForRoom(name, request))
 }
 
 export const RETRIED_START: Allowance<Step> = {
   id: "start is retried",
-  cites: ["process-reference", "Calls to the process and changes of its name wait until their timeout meanwhile."],
+  says: "While Sworm retries a failed start, calls to the process and changes of its name wait until their timeout.",
   applies: (request, facts) => {
     const names = subjectsOf(request, facts)
     // A failed first start is not retried. Its caller gets the error, and no event reports it.
@@ -108,10 +105,8 @@ export const RETRIED_START: Allowance<Step> = {
 
 export const OWN_NAME_IN_HOOK: Allowance<Step> = {
   id: "own name in a hook",
-  cites: [
-    "process-reference",
-    "init and the stop hook can't unregister their own process, give it an alias"
-  ],
+  says: "A hook that unregisters its own process or changes its name can wait and fail, " +
+    "since the change may wait for the hook.",
   applies: (step) => isHook(step.run) && is(step, ...P.NAMING, "unregister") && step.target === step.run.name
 }
 
@@ -130,7 +125,8 @@ export const holdsUpSendOfTarget = (step: Step, facts: Facts): boolean =>
 
 export const UNDETECTED_CYCLE: Allowance<Step> = {
   id: "cycle closed by another fiber",
-  cites: ["process-reference", "Sworm detects these cycles only if the handler calls unregister on its own fiber."],
+  says: "Sworm detects that a deletion would wait for its caller only if a handler calls " +
+    "`unregister` on its own fiber. Otherwise, `unregister` waits.",
   applies: (step, facts) => {
     const isForked = step.run.steps.some((outer) =>
       is(outer, "timeout", "race", "both", "fork") && outer.id < step.id && (is(outer, "fork") || step.end < outer.end)
@@ -144,10 +140,8 @@ export const UNDETECTED_CYCLE: Allowance<Step> = {
 
 export const RETRIED_SEND: Allowance<Step> = {
   id: "send waits for its retry",
-  cites: [
-    "process-reference",
-    "If the receiver is unavailable or its mailbox is full, the send is retried after pauses"
-  ],
+  says:
+    "`unregister` waits for a pending send, which is retried after pauses while the mailbox of its receiver is full.",
   applies: (step, facts) => {
     const names = receiversOf(step.target, step.end, facts)
     const hasPendingSend = facts.steps("send").some(({ id, run, runs }) =>
@@ -177,7 +171,7 @@ const isAnnouncement = (step: Step): boolean => is(step, "cast", "publish") && i
 
 const LATE_CALLS: ReadonlyArray<Allowance<Step>> = [{
   id: "reentrant call",
-  cites: ["process-reference", "The outer handler keeps waiting for the nested call even after a timeout."],
+  says: "A handler keeps waiting for a reentrant call even after the timeout, until the nested handler has ended.",
   applies: (call, facts) =>
     facts.program.options.reentrant === true && call.run.place !== "client" &&
     facts.runs.some((nested) =>
@@ -186,7 +180,7 @@ const LATE_CALLS: ReadonlyArray<Allowance<Step>> = [{
     )
 }, {
   id: "first start",
-  cites: ["process-reference", "The call's timeout applies after that start."],
+  says: "If a call has to start its process by `ensure`, the call's timeout applies only after that start.",
   applies: (call, facts) => {
     const { end, endMs, operation, target } = call
     const findsNoProcess = facts.isUnborn(target, call) || facts.mayEnd(target, end) ||
@@ -208,14 +202,14 @@ const LATE_CALLS: ReadonlyArray<Allowance<Step>> = [{
   }
 }, {
   id: "caller stalled",
-  cites: ["guarantees", "A node is blocked"],
+  says: "A call can't time out while the node of its caller is blocked.",
   applies: (call, { history }) =>
     history.faults.some((fault) => fault.kind === "stall" && fault.node === call.run.node && intersect(fault, call))
 }]
 
 export const waitRules: ReadonlyArray<Rule> = [{
   id: "deadline",
-  cites: ["guarantees", "A call gets a response or fails with a typed error by its deadline."],
+  says: "A call gets a response or fails with a typed error by its deadline.",
   needs: "always",
   check: each(
     P.CALLS,
@@ -226,10 +220,7 @@ export const waitRules: ReadonlyArray<Rule> = [{
   unless: LATE_CALLS
 }, {
   id: "hook-waits",
-  cites: [
-    "guarantees",
-    "A cast or publish from init or a hook never waits for its own process, or for another process that is starting"
-  ],
+  says: "A `cast` or `publish` from `init` or a hook never waits for the start of its receiver beyond a short limit.",
   needs: "intact database",
   check: each(
     ["cast", "publish"],
@@ -240,17 +231,14 @@ export const waitRules: ReadonlyArray<Rule> = [{
   unless: [DISTURBED_REQUEST]
 }, {
   id: "endless-wait",
-  cites: ["internals/programs", "Every wait ends"],
+  says: "Every wait ends.",
   needs: "always",
   check: ({ allSteps, history: { calmTick } }) =>
     allSteps.filter(({ end, id, operation }) => id < calmTick && end > calmTick && !P.isEndless(operation)).slice(-1)
       .map((at) => ({ at, text: "it never ends" }))
 }, {
   id: "stall",
-  cites: [
-    "internals/programs",
-    "Without a fault, a request that needs no handler waits only for the start or the stop of its process."
-  ],
+  says: "Without a fault, a request that needs no handler waits only for the start or the stop of its process.",
   needs: "always",
   check: each(QUICK, (step, facts) => {
     if (isAnnouncement(step) || step.outcome === "killed" || lengthOf(step) <= limitMsOf(step, facts)) return false
