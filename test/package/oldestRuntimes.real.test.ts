@@ -20,8 +20,8 @@ const { assertRunsInTwoTerminals, place, sh, writeFiles } = useProjects()
 
 const byPathForNode = /^npm install .*/m.exec(blocksOf("docs/install.md", "Import mod.ts")[0]!)![0]
 
-for (const { install, name, need, version } of oldestRuntimes) {
-  needing(onNode, need).describe(`${name} ${version}`, () => {
+for (const { install, name, need: withOldestRuntime, version } of oldestRuntimes) {
+  needing(onNode, withOldestRuntime).describe(`${name} ${version}`, () => {
     const [home, commands] = [`${name}-${version}`, readmeCommands[name]]
     const project = `${home}/app`
     let folder: string

@@ -1,4 +1,3 @@
-// Nightly only.
 // Relays: nodes that can't connect reach each other through a third one, and no message arrives twice.
 import { assert, describe, it } from "@effect/vitest"
 import { seededRandom } from "../../src/protocol/rules/random.ts"

@@ -1,8 +1,10 @@
 // Checks the tables in test/acceptance. Each requirement is shown by a test, or left out for a reason, and each guarantee
-// names tests that exist.
+// names a test file that CI runs.
 import { assert, describe, it } from "@effect/vitest"
 import { existsSync, readdirSync, readFileSync } from "node:fs"
 import { fileURLToPath } from "node:url"
+import { selectTests } from "../../scripts/test/selection.ts"
+import { testFiles } from "../suites.ts"
 
 const root = fileURLToPath(new URL("../../", import.meta.url))
 
@@ -41,16 +43,47 @@ const lines = [
 
 const whereOf = (line: string): string => rows.get(line)?.where ?? ""
 
+const pathsIn = (tests: string): ReadonlyArray<string> => tests.match(/test\/[\w./-]*\w/g) ?? []
+
+/** The files that `.ci/run` runs with all their variants. */
+const filesOfCi = new Set(
+  [...readFileSync(`${root}.ci/run`, "utf8").matchAll(/^step .* run_tests (\w+)$/gm)]
+    .flatMap(([, suite]) => selectTests(["--suite", suite!], testFiles()).stages)
+    .flatMap((stage) => "files" in stage && !stage.hasOneVariant ? stage.files : [])
+)
+
+/** Needs that CI meets through `.ci/servers` and `ci.yml`. A test with another need might be skipped there. */
+const NEEDS_OF_CI = ["onNode", "onLinux", "withEtcd", "withPostgres", "withOldestRuntime"]
+
+const mayBeSkipped = (file: string): boolean =>
+  [...texts.get(file)!.matchAll(/\bneeding\(([^)]*)\)/g)]
+    .some(([, needs]) => needs!.split(",").some((need) => !NEEDS_OF_CI.includes(need.trim())))
+
+/** A folder or a checker doesn't count, because the test that shows the guarantee might be among its nightly files. */
+const isTestedInCi = (tests: string): boolean =>
+  pathsIn(tests).some((path) => filesOfCi.has(path) && !mayBeSkipped(path))
+
 describe("the guarantees", () => {
   const guarantees = tableOf("guarantees")
 
-  it("each name a test or a checker", () => {
+  it("each name a test file that CI runs and doesn't skip", () => {
     assert.isAbove(guarantees.length, 70)
-    assert.deepStrictEqual(guarantees.filter(([, , tests = ""]) => !/test\/|checker/.test(tests)), [])
+    const untested = guarantees.filter(([, , tests = ""]) => !isTestedInCi(tests)).map(([guarantee]) => guarantee)
+    assert.deepStrictEqual(untested, [], "Test each guarantee in a file that isn't marked as nightly only")
   })
 
+  it.each([
+    ["a quick test", "test/engine/messaging/casts.test.ts", true],
+    ["a long test", "checker calls; test/conformance/memory.long.test.ts", true],
+    ["a test on PostgreSQL", "test/adapters/projection/wrongTables.real.test.ts", true],
+    ["a nightly test", "test/conformance/etcd.long.test.ts", false],
+    ["a test with a need that CI may lack", "test/package/packed.real.test.ts", false],
+    ["a folder", "test/conformance", false],
+    ["a checker", "checker calls, test/cluster/checkers.ts", false]
+  ])("count %s (%s) as tested in CI: %s", (_, tests, expected) => assert.strictEqual(isTestedInCi(tests), expected))
+
   it("name only tests that exist", () => {
-    const named = guarantees.flatMap(([, , tests = ""]) => tests.match(/test\/[\w./-]*\w/g) ?? [])
+    const named = guarantees.flatMap(([, , tests = ""]) => pathsIn(tests))
     assert.isAbove(named.length, 100)
     assert.deepStrictEqual(named.filter((path) => !existsSync(`${root}${path}`)), [])
   })

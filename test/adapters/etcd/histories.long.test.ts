@@ -1,4 +1,3 @@
-// Nightly only.
 // Random histories on etcd: results of clients are linearizable, and no two copies of a process act at once, whatever
 // faults occur.
 import { assert, describe } from "@effect/vitest"

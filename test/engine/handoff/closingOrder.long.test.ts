@@ -1,4 +1,3 @@
-// Nightly only.
 // A node closes the bank while turns of the shop or activities of a workflow call it. None of them stores an error because of that.
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Exit, Layer, Ref, Schema, Scope } from "effect"

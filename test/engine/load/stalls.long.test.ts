@@ -1,4 +1,3 @@
-// Nightly only.
 // Nodes that stall, and stores that are slow or away.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"

@@ -4,24 +4,9 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { Discovery, Membership } from "@sworm/sworm"
 import * as VirtualNetwork from "../../../src/VirtualNetwork.ts"
-import { EngineCluster, type EngineClusterOptions, sameNames } from "../engineCluster.ts"
-import { Stage, steer, steerOnAllSides, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
-
-const clusterOf = (options: EngineClusterOptions = {}, stage = new Stage(), placement = steer): EngineCluster<Things> =>
-  new EngineCluster(thingsOf(stage, { placement, redistribution: "passive" }), options)
-
-const begun = (stage: Stage): number => stage.lines.filter((line) => line.startsWith("init")).length
-
-const fill = async (cluster: EngineCluster<Things>, asked: string, names: ReadonlyArray<string>): Promise<void> => {
-  await cluster.get(
-    asked,
-    (things) =>
-      Effect.forEach(names, (name) => things.register(name, Thing, { start: 1 }), { concurrency: 50, discard: true })
-  )
-}
-
-const on = (node: string, count: number): ReadonlyArray<string> =>
-  Array.from({ length: count }, (_, i) => `n${10 + i}@${node}`)
+import { EngineCluster, sameNames } from "../engineCluster.ts"
+import { Stage, steerOnAllSides, type Things, TIMEOUT_MS } from "../support.ts"
+import { begun, clusterOf, fill, on } from "./detection.ts"
 
 describe("a lost node", () => {
   const detection: ReadonlyArray<readonly [string, (cluster: EngineCluster<Things>) => void]> = [
@@ -213,57 +198,4 @@ describe("a slow node", () => {
     }
     assert.strictEqual(begun(stage), 15)
   }, TIMEOUT_MS)
-})
-
-describe("broken network links", () => {
-  const cuts: ReadonlyArray<readonly [string, ReadonlyArray<readonly [string, string]>]> = [
-    ["in one direction", [["a", "b"]]],
-    ["in both directions", [["a", "b"], ["b", "a"]]],
-    ["of two pairs", [["a", "b"], ["b", "a"], ["c", "d"], ["d", "c"]]],
-    ["of two pairs in one direction", [["a", "b"], ["c", "d"]]]
-  ]
-  it.each(cuts)(
-    "[D23] [H19] between some nodes get no reachable node declared dead, and no process runs twice (%s)",
-    async (
-      _,
-      pairs
-    ) => {
-      const stage = new Stage()
-      const cluster = clusterOf({}, stage)
-      const ids = ["a", "b", "c", "d"]
-      await cluster.form(...ids)
-      for (const id of ids) await fill(cluster, id, on(id, 5))
-      for (const [from, to] of pairs) cluster.world.network.cut(from, to)
-      for (let second = 0; second < 60; second++) {
-        await cluster.pass(1000)
-        for (const id of ids) assert.notInclude(cluster.statuses(id).join(), "dead")
-      }
-      assert.strictEqual(begun(stage), 20, "nothing was taken over")
-      await cluster.heal()
-      await cluster.until("all as before", () => cluster.isAgreed() && cluster.running().length === 20)
-    },
-    TIMEOUT_MS
-  )
-
-  it.each([1, 5, 6, 7])(
-    "[D23] [H19] cause no restart on nodes that stayed connected when another node returns (seed %i)",
-    async (seed) => {
-      const stage = new Stage()
-      const app = thingsOf(stage, { redistribution: "passive" })
-      // node c hosts nothing, so any process that starts does so without need
-      const cluster = new EngineCluster<Things>((id) => id === "c" ? { ...app, layer: app.service.layerClient } : app, {
-        seed
-      })
-      cluster.start("a", "b", "c")
-      await cluster.until("a and b are one", () => ["a", "b"].every((id) => cluster.candidates(id).join() === "a,b"))
-      await fill(cluster, "a", on("a", 20))
-      await cluster.until("c knows", () => cluster.names("c").length === 20)
-      await cluster.part(["c"], ["a", "b"])
-      cluster.world.network.heal()
-      await cluster.pass(10_000)
-      assert.strictEqual(cluster.status("a", "c"), "alive")
-      assert.strictEqual(begun(stage), 20)
-    },
-    TIMEOUT_MS
-  )
 })

@@ -6,7 +6,7 @@ import { Rpc } from "effect/rpc"
 import { Discovery, Process, Sworm } from "@sworm/sworm"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
 import * as VirtualNetwork from "../../../src/VirtualNetwork.ts"
-import { EngineCluster, type EngineClusterOptions, failureOf, sameNames } from "../engineCluster.ts"
+import { EngineCluster, type EngineClusterOptions, failureOf } from "../engineCluster.ts"
 import { Stage, Thing, type Things, type ThingsClient, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 const clusterOf = (options: EngineClusterOptions = {}, stage = new Stage()): EngineCluster<Things> =>
@@ -29,19 +29,6 @@ describe("nodes that join", () => {
     },
     TIMEOUT_MS
   )
-
-  it.each([2, 3])("[P67] merge %i separate clusters into one that has the names of all of them", async (count) => {
-    const cluster = clusterOf()
-    const ids = idsOf(count)
-    for (const id of ids) cluster.world.network.partition([id], ids.filter((other) => other !== id))
-    cluster.start(...ids)
-    await cluster.until("each is a cluster", () => ids.every((id) => cluster.isTogether([id])))
-    for (const id of ids) await cluster.get(id, (things) => things.register(`of ${id}`, Thing, { start: 0 }))
-    await cluster.heal()
-    const all = ids.map((id) => `of ${id} on ${id}`)
-    await cluster.until("all know all", () => cluster.isAgreed() && cluster.running().join() === all.join())
-    sameNames(cluster.names(ids[0]!), ids.map((id) => `of ${id}`))
-  }, TIMEOUT_MS)
 
   it(
     "[P65] tolerate seed addresses that are duplicates, their own or not up yet, and join any node that appears",

@@ -1,4 +1,3 @@
-// Nightly only.
 // Interrupted calls and streams, and lost nodes, leave nothing in the tables of other nodes.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Layer, Schema, Stream } from "effect"

@@ -1,4 +1,3 @@
-// Nightly only.
 // [H21] Calls that an overloaded node has refused are not executed, however often they were sent.
 import { assert, it } from "@effect/vitest"
 import { Effect, Exit, Layer, Option, Schema } from "effect"

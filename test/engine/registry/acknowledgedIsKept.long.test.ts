@@ -1,4 +1,3 @@
-// Nightly only.
 // Failure histories that break simple designs of a replicated registry, with whole nodes in simulated time.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"

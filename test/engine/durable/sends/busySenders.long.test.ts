@@ -1,4 +1,3 @@
-// Nightly only.
 // The deletion of a receiver doesn't wait for the turns of its senders, and no send is delivered again because of that.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"

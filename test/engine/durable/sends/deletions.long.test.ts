@@ -1,4 +1,3 @@
-// Nightly only.
 // A name ends only when its sends are settled, and nothing of them is lost without a report.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schedule } from "effect"

@@ -1,4 +1,3 @@
-// Nightly only.
 // [R7] A failover from a complete snapshot continues the state's lineage, so after a split both copies have the same one.
 // Without `resolveConflict`, a copy that has changed nothing must not replace one that has acknowledged changes.
 import { assert, describe, it } from "@effect/vitest"

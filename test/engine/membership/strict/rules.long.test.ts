@@ -1,4 +1,3 @@
-// Nightly only.
 // The rules for acquiring names in etcd: every change with every record, and random histories of nodes with late updates.
 import { assert, describe, it } from "@effect/vitest"
 import { KeyLayout, type NameRecord } from "../../../../src/membership/strict/keyLayout.ts"

@@ -1,4 +1,3 @@
-// Nightly only.
 // Full nodes: processes that belong there go to others with room.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Option, Stream } from "effect"

@@ -57,6 +57,24 @@ describe("a timer", () => {
     assert.deepStrictEqual(rings, ["new"])
   })
 
+  it("whose message can't be decoded is kept and reported, and fires after a deploy that can decode it", async () => {
+    const { Bell, cluster, program, rings } = await open({})
+    const deploy = async (from: string, to: string, unreadable: string): Promise<void> => {
+      await cluster.leave(from)
+      program.unreadable = unreadable
+      await cluster.form(to)
+    }
+    const atMs = await cluster.get("a", () => Clock.currentTimeMillis) + 20_000
+    await cluster.get("a", (bells) => bells.client(Bell, "bell").Set({ text: "old", atMs, takesMs: 0 }))
+    await deploy("a", "b", "old")
+    const { machine } = cluster.world.nodes.get("b")!
+    await cluster.until("it is reported", () => machine.warnings.some((line) => line.includes("can't be read here")))
+    await cluster.always("it doesn't fire", () => rings.length === 0, 30_000)
+    await deploy("b", "c", "")
+    await cluster.until("it fires", () => rings.length > 0)
+    assert.deepStrictEqual(rings, ["old"])
+  })
+
   it.each(["after", "every"] as const)(
     "that is failing keeps its retry delays if the `run` hook sets it again (by %s)",
     async (how) => {
