@@ -264,6 +264,4 @@ export const hasIdempotencyKey = (rpc: Rpc.AnyWithProps): boolean =>
   streamSchemaOf(rpc) === undefined &&
   PrimaryKey.symbol in ((rpc.payloadSchema as { readonly prototype?: object }).prototype ?? {})
 
-/** Whether a message is safe to retry, because it is read-only or has an idempotency key. */
-export const isRepeatable = (rpc: Rpc.AnyWithProps): boolean =>
-  Context.get(rpc.annotations, Process.Reads) || hasIdempotencyKey(rpc)
+export const isReadOnly = (rpc: Rpc.AnyWithProps): boolean => Context.get(rpc.annotations, Process.Reads)

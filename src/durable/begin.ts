@@ -11,7 +11,13 @@
 import { Effect, Exit, Ref } from "effect"
 import type { DedupPruner } from "../kinds/dedupPruner.ts"
 import { isUndecodable, type RestoredState } from "../kinds/restoredState.ts"
-import { NameNotFreed, type StartAttempt, type StartCommand, type StartSteps } from "../kinds/startCommand.ts"
+import {
+  declineForSpentKeys,
+  NameNotFreed,
+  type StartAttempt,
+  type StartCommand,
+  type StartSteps
+} from "../kinds/startCommand.ts"
 import type { Registration } from "../messaging/requests/messages/registration.ts"
 import { indexesOf, whyUnindexable } from "../model/hosted/declaredIndexes.ts"
 import type { RowBase } from "../model/rows/rowCursor.ts"
@@ -24,6 +30,7 @@ import type { Claim } from "../protocol/rules/claims.ts"
 import { deletionOf } from "../protocol/rules/durableNames.ts"
 import { withLife } from "../protocol/rules/lives.ts"
 import { isEmptyRow, isRowDeletedByTombstones, sharesRegistration } from "../protocol/rules/rows.ts"
+import { unexpiredGenerations } from "../protocol/rules/spentKeys.ts"
 import { StartFailed, Unavailable, Unregistered } from "../SwormError.ts"
 import { areSameItems } from "../util/areSameItems.ts"
 import { onExitOfBegun } from "../util/effect/effectInternals.ts"
@@ -241,15 +248,18 @@ export class DurableStarts {
 
   /** Fails if the row can't be read, because a new process would overwrite the stored state. */
   #startFreeName(start: Start, free: FreeName): StartAttempt {
-    const { core: { names }, durable, owned } = this.#parts
+    const { core: { names, parts: { node, wallMs } }, durable, owned } = this.#parts
     const { command, steps } = start
-    const { name, sworm } = command.registration
+    const { isForKey, name, sworm } = command.registration
     let usedEpoch = 0
     const startFromRow = (): StartAttempt =>
       Effect.matchEffect(this.#readRow(command.registration, free), {
         onFailure: ({ detail, isDamaged }) =>
           unavailable(command, isDamaged === true ? `${detail}. ${DAMAGED_STATE_ADVICE}` : detail),
         onSuccess: (stored) => {
+          if (isForKey === true && unexpiredGenerations(stored.base.head.spent, wallMs()).length > 0) {
+            return declineForSpentKeys(command, node.id)
+          }
           usedEpoch = Math.max(command.epoch, free.record.epoch + 1, stored.epoch + 1, names.nextEpoch(sworm, name))
           return steps.initialize({ ...command, epoch: usedEpoch }, stored.restored, (process, claim) => {
             const completed = steps.firstClaimOfLife(names.withEarlyChanges(process, claimOfLife(command, claim)))

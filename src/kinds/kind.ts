@@ -20,6 +20,7 @@ import type { Hosted } from "../model/hosted/hostedSworm.ts"
 import type { NameSlot } from "../node/directory/nameSlot.ts"
 import type { Attachments } from "../process/image/image.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
+import type { SpentKeyLookup } from "../process/messages/callIdentity.ts"
 import type { CommitOutcome, Committer } from "../process/state/storage.ts"
 import type { Claim, Spec } from "../protocol/rules/claims.ts"
 import type { ClaimId, SectionId } from "../protocol/rules/ids.ts"
@@ -172,4 +173,8 @@ export interface StoredEnd {
   isLiving(sworm: string, name: string, claim: Claim): Effect.Effect<boolean, unknown>
   /** Tells the senders to a process that a `reset` may make it forget their sends. Returns whether that is stored. */
   prepareReset(sworm: string, name: string): Effect.Effect<boolean>
+  /** Returns the lookup of a name's spent keys, or `undefined` if it has none. An instance that knows its row needs no read. */
+  spentKeysOf(sworm: string, name: string): Effect.Effect<SpentKeyLookup | undefined, string>
+  /** Erases the spent keys of a name that has no process, and returns whether none are left. */
+  eraseSpentKeys(sworm: string, name: string): Effect.Effect<boolean>
 }

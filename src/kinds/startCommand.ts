@@ -6,7 +6,8 @@ import { type RETRY, tryAgain } from "../node/retries.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Claim } from "../protocol/rules/claims.ts"
 import type { RegistrationId } from "../protocol/rules/ids.ts"
-import { NameTaken, type RegisterError, Unavailable } from "../SwormError.ts"
+import { HAS_SPENT_KEYS } from "../protocol/rules/spentKeys.ts"
+import { NameTaken, type RegisterError, StartFailed, Unavailable } from "../SwormError.ts"
 import type { RestoredState } from "./restoredState.ts"
 
 /** The request to start a process or to register an adopted name, from the name's registrar. */
@@ -27,6 +28,10 @@ export type StartAttempt = Effect.Effect<Registered | typeof RETRY, RegisterErro
 /** Handles a rejection by an external store. The start is retried unless the store names another holder. */
 export const onRefused = ({ ref }: Refused): StartAttempt =>
   ref === undefined ? tryAgain : Effect.fail(new NameTaken({ ref }))
+
+/** Declines the start of a name with spent keys, until the call that waits for the process has checked its key. */
+export const declineForSpentKeys = ({ registration: { name } }: StartCommand, node: string): StartAttempt =>
+  Effect.fail(new StartFailed({ name, node, detail: HAS_SPENT_KEYS }))
 
 /** The steps of a start that both kinds share (`registry/start.ts`). The kind locks the name, and orders the steps. */
 export interface StartSteps {

@@ -5,11 +5,13 @@
 import { Exit } from "effect"
 import type { Exits } from "../kinds/exits.ts"
 import type { Kind } from "../kinds/kind.ts"
+import { declineForSpentKeys } from "../kinds/startCommand.ts"
 import type { Core } from "../node/core.ts"
 import { onlyInMemory } from "../node/placement/durableHosts.ts"
 import { tryAgain } from "../node/retries.ts"
 import type { SnapshotQueue } from "../process/state/snapshotQueue.ts"
 import { SnapshotTable } from "../protocol/rules/snapshots.ts"
+import { spentHashesIn } from "../protocol/rules/spentKeys.ts"
 import { Unavailable } from "../SwormError.ts"
 import { FinalStates } from "./finalStates.ts"
 import { Heirs } from "./heirs.ts"
@@ -34,7 +36,7 @@ export interface InMemoryParts {
 }
 
 export const makeInMemory = (core: Core, exits: Exits, snapshotQueue: SnapshotQueue): InMemoryParts => {
-  const { nameLocks, parts: { directory, requests } } = core
+  const { nameLocks, parts: { directory, node, requests } } = core
   const table = new SnapshotTable(snapshotBytesOf(core))
   const sender = new SnapshotSender(requests, core.parts.options.deltaBytes)
   const room = new ReplicaRoom(core, table)
@@ -51,16 +53,18 @@ export const makeInMemory = (core: Core, exits: Exits, snapshotQueue: SnapshotQu
   const replication = new SnapshotReplication(core, sender, room)
 
   const begin: Kind["begin"] = (command, steps) => {
-    const { name, sworm } = command.registration
+    const { isForKey, name, sworm } = command.registration
     // Once the sworm has had a durable host, the name may belong to a sleeping process, which only such a host can
     // find.
     if (directory.isStored(sworm)) {
       const error = new Unavailable({ operation: `register "${name}"`, detail: onlyInMemory(sworm) })
       return directory.hasDurableHost(sworm) ? tryAgain : Exit.fail(error)
     }
+    const hasSpentKeys = isForKey === true && spentHashesIn(directory.view(sworm, name).deletedIds).length > 0
     const start = () =>
       steps.awaitAcceptance(
-        steps.refusal(command) ?? room.refusal(command) ?? steps.initialize(command, undefined, steps.publish)
+        steps.refusal(command) ?? (hasSpentKeys ? declineForSpentKeys(command, node.id) : room.refusal(command)) ??
+          steps.initialize(command, undefined, steps.publish)
       )
     return nameLocks.run(sworm, name, start) ?? tryAgain
   }

@@ -161,7 +161,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     id: "other-payload-answered",
     what: "a key with another payload gets the first answer, though the message demands the same",
     rule: "H21",
-    edits: edit(responseCache, "firstFingerprint !== fingerprint", "false"),
+    edits: edit("src/process/messages/idempotentCalls.ts", "first.includes(fingerprint)", "true"),
     test: [keyOptions, "is rejected with a different payload, on any node"]
   },
   {

@@ -81,8 +81,8 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     rule: "lives: 3",
     edits: edit(
       "src/durable/commit/committer.ts",
-      "return this.#parts.rowWriter.end(process)",
-      "return this.hasDetailsInRows ? this.#parts.rowWriter.end(process) : storedStep"
+      "return this.#parts.rowWriter.end(process, spendsKeys)",
+      "return this.hasDetailsInRows ? this.#parts.rowWriter.end(process, spendsKeys) : storedStep"
     ),
     lives: true,
     seeds: [70],

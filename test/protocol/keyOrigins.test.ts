@@ -26,7 +26,7 @@ describe("the caller and payload fingerprint of a stored response", () => {
     const [second, , , ofFirst] = entriesOf(answers.encode())
     const read = ResponseCache.decode(concatBytes([second!, ofFirst!], second!.byteLength + ofFirst!.byteLength), now)
     assert.deepStrictEqual(read.get("Pay\n2", 0, "2"), [0, "2"])
-    assert.isFalse(read.hasDifferentPayload("Pay\n2", 0, { caller: "2", fingerprint: "2" }))
+    assert.isUndefined(read.fingerprintsOf("Pay\n2", 0, "2"))
     assert.strictEqual(read.size, 1)
   })
 

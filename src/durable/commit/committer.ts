@@ -189,7 +189,7 @@ export class RowCommitter implements Committer<LocalProcess>, ProcessStore<Local
     return this.#parts.rows.servers.awaitCheck()
   }
 
-  writeDeletion(process: LocalProcess): CommitStep {
-    return this.#parts.rowWriter.end(process)
+  writeDeletion(process: LocalProcess, spendsKeys: boolean): CommitStep {
+    return this.#parts.rowWriter.end(process, spendsKeys)
   }
 }

@@ -7,7 +7,6 @@ import { type LogParts, typesWithLogs } from "../../model/hosted/selfInternals.t
 import { queryAfter } from "../../model/rows/pages.ts"
 import type { RowBase } from "../../model/rows/rowCursor.ts"
 import { type ItemQuery, ITEMS, type ItemWrite, type RangeEntry } from "../../model/rows/transactions.ts"
-import { longestKeyMs } from "../../process/definition/options.ts"
 import type { Image } from "../../process/image/image.ts"
 import { bytesOf, type PackedState, packWithReferences } from "../../process/image/packedState.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
@@ -106,7 +105,7 @@ export const splitImage = (
   const entries = collectionWritesOf(process, taken.image)
   const hasResponses = (taken.image.answers?.bytes ?? 0) > 0 ||
     (entries.collections.size > 0 && [...entries.collections.keys()].some(isExpiring))
-  const expiry = hasResponses ? sweepResponses(process, taken.takenMs, longestKeyMs(process.type.options)) : undefined
+  const expiry = hasResponses ? sweepResponses(process, taken.takenMs, process.type.options.rememberKeysMs) : undefined
   const { isFromArgs } = process.snapshots!.row!
   const unused = withoutKeys(base.blocks, answers.keys)
   return {

@@ -210,7 +210,7 @@ export class RowWriter {
    * Commits the deletion of a process, which this instance has decided on from its own state. A rejected write is
    * retried only while `isDue` returns `true`.
    */
-  end(process: LocalProcess, isDue: () => boolean = () => true): Effect.Effect<CommitOutcome> {
+  end(process: LocalProcess, spendsKeys: boolean, isDue: () => boolean = () => true): Effect.Effect<CommitOutcome> {
     const { core, lives, records } = this.#parts
     const snapshots = process.snapshots!
     const cursor = snapshots.row!
@@ -224,7 +224,7 @@ export class RowWriter {
         const claim = core.names.claimOf(process)
         if (claim === undefined || !isDue()) return FAILED
         const base = this.#expectedStoredRow(process, claim)
-        const after = base && (yield* lives.commitDeletionIfRowUnchanged(process, claim, base))
+        const after = base && (yield* lives.commitDeletionIfRowUnchanged(process, claim, base, spendsKeys))
         if (after === "outdated") return (yield* records.confirm(process)) === SUPERSEDED ? SUPERSEDED : FAILED
         if (after !== undefined) cursor.becomeDeleted(after)
         const outcome = after === undefined ? yield* this.#resolveRejection(process, undefined) : STORED

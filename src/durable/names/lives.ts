@@ -24,6 +24,7 @@ import { encodeRow } from "../../protocol/wire/rows.ts"
 import { indexEntriesOf } from "../store/indexEntries.ts"
 import { commitEmptyRow, erase, MAX_READS, writeDeletion } from "../store/rowDeletion.ts"
 import type { RowStore } from "../store/rowStore.ts"
+import { erasingSpentKeys, spendKeys } from "../store/spentKeyItems.ts"
 import type { NamedProcess } from "../store/storedResponses.ts"
 import type { StoreRequestFailure } from "../store/storeRequests.ts"
 import { type DurableNames, type RecordDraft, STORE_WAIT_MS } from "./durableNames.ts"
@@ -50,8 +51,6 @@ export interface EarlyLife {
   readonly record: WrittenName
   readonly row: ProcessRow
 }
-
-type DeletionCommit = Effect.Effect<RowBase | "outdated" | undefined, StoreRequestFailure>
 
 const RETRY_SCHEDULE = Schedule.exponential(50, 1.5)
 
@@ -189,24 +188,26 @@ export class Lives {
    * `undefined` if the store has another row. Returns `"outdated"` if the name's record belongs to a later instance,
    * whose lease may have been renewed without a commit.
    */
-  commitDeletionIfRowUnchanged(process: LocalProcess, claim: Claim, base: RowBase): DeletionCommit {
-    return Effect.flatMap(this.#readRecordDraft(process), (draft): DeletionCommit => {
-      const { known } = draft
-      if (recordProvesDeleted(known, claim.registrations)) {
-        return writeDeletion(this.#core, this.#rows!, process, base, claim)
-      }
-      if ((known?.epoch ?? 0) > claim.epoch) return Exit.succeed("outdated")
-      return writeDeletion(
-        this.#core,
-        this.#rows!,
-        process,
-        base,
-        claim,
-        recordAfterDeletion(draft, claim),
-        this.#rows!.servers.serverOf(process)
-      )
-    })
-  }
+  readonly commitDeletionIfRowUnchanged = Effect.fnUntraced({ self: this }, function* (
+    this: Lives,
+    process: LocalProcess,
+    claim: Claim,
+    base: RowBase,
+    spendsKeys: boolean
+  ): Effect.fn.Return<RowBase | "outdated" | undefined, StoreRequestFailure> {
+    const rows = this.#rows!
+    const spent = spendsKeys ? yield* spendKeys(rows, process, base.head) : undefined
+    const draft = yield* this.#readRecordDraft(process)
+    if (recordProvesDeleted(draft.known, claim.registrations)) {
+      return yield* writeDeletion(this.#core, rows, process, base, claim)
+    }
+    if ((draft.known?.epoch ?? 0) > claim.epoch) return "outdated"
+    const [deletion, record] = [
+      { ...claim, changeSpentKeys: spent && (() => spent) },
+      recordAfterDeletion(draft, claim)
+    ]
+    return yield* writeDeletion(this.#core, rows, process, base, deletion, record, rows.servers.serverOf(process))
+  })
 
   /**
    * Deletes the registration of `claim` with a transaction, whatever the process's stored row is. With `isForced`, the
@@ -220,7 +221,8 @@ export class Lives {
     })
     const { name, sworm } = process
     const base = this.#core.parts.processes.get(sworm, name)?.snapshots?.row?.base
-    return Effect.matchEffect(erase(this.#core, this.#rows!, process, claim, base, record), {
+    const deletion = { ...claim, changeSpentKeys: erasingSpentKeys }
+    return Effect.matchEffect(erase(this.#core, this.#rows!, process, deletion, base, record), {
       onFailure: (failure) => {
         // If the record's `hasSends` flag has blocked the deletion, this node writes the record again. That write
         // clears a stale flag, or reveals an instance that this node doesn't know yet.

@@ -5,7 +5,6 @@
  */
 import { Effect } from "effect"
 import type { Core } from "../../node/core.ts"
-import { longestKeyMs } from "../../process/definition/options.ts"
 import { withoutLapsedCalls } from "../../process/image/dedupTable.ts"
 import { withoutAnswers } from "../../process/image/formats.ts"
 import { withoutExpired } from "../collections/rules.ts"
@@ -33,7 +32,7 @@ export const dropExpiredResponses = (
     if (row === undefined || isEmptyRow(row)) return true
     const type = parts.processes.hosted(sworm)?.types.get(row.type)
     if (type === undefined) return false
-    const rememberMs = longestKeyMs(type.options)
+    const rememberMs = type.options.rememberKeysMs
     const state = yield* orMissing(
       rows.requests.decoded(`the answers of "${name}"`, () => withoutAnswers(row.state), { sworm, name })
     )

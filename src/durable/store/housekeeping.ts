@@ -29,9 +29,12 @@ export const ANSWER_MARGIN_MS = 60 * 60_000
 
 const encodeFields = (fields: ReadonlyArray<unknown>): Uint8Array => new Uint8Array(msgpack.encode(fields))
 
-/** Returns the cleanup task that removes the empty row of a deleted process from the store after the retention time. */
-export const sweepRow = ({ name, sworm }: NamedProcess, id: string, wallMs: number): ItemWrite => [
-  sweepKey(wallMs + DELETION_RETENTION_MS, id),
+/**
+ * Returns the cleanup task that removes the empty row of a deleted process from the store after the retention time, or
+ * after `neededUntilMs` if that is later.
+ */
+export const sweepRow = ({ name, sworm }: NamedProcess, id: string, wallMs: number, neededUntilMs = 0): ItemWrite => [
+  sweepKey(Math.min(Math.max(wallMs + DELETION_RETENTION_MS, neededUntilMs), MAX_KEY_TIME_MS), id),
   encodeFields(["row", id, sworm, name])
 ]
 
@@ -57,9 +60,11 @@ export const probeItem = (id: string, wallMs: number): ItemWrite => [
   encodeFields(["probe"])
 ]
 
-const entryCleanupTask = (
-  generation: string
-): RangeEntry => [sweepKey(0, generation), encodeFields(["entries", generation])]
+/** Returns the cleanup task that deletes the entries of a generation, by default as soon as possible. */
+export const entryCleanupTask = (generation: string, atMs = 0): RangeEntry => [
+  sweepKey(Math.min(atMs, MAX_KEY_TIME_MS), generation),
+  encodeFields(["entries", generation])
+]
 
 /**
  * Returns the store key of a process's directory: an item that lists its collections, with the `continuity` of the
@@ -80,8 +85,6 @@ export const collectionItems = (
       collections.size === 0 ? undefined : encodeFields([continuity, [...collections]])
     ]],
     sweepTasks: [...new Set(base.head.collections.values())].filter((generation) => !currentGenerations.has(generation))
-      .map(
-        entryCleanupTask
-      )
+      .map((generation) => entryCleanupTask(generation))
   }
 }

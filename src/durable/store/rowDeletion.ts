@@ -9,6 +9,7 @@ import type { Core } from "../../node/core.ts"
 import { sweepRow } from "./housekeeping.ts"
 import { itemsOf } from "./ownedItems.ts"
 import type { RowChange, RowStore } from "./rowStore.ts"
+import { keepingSpentKeys, type SpentKeysChange } from "./spentKeyItems.ts"
 import type { NamedProcess } from "./storedResponses.ts"
 import { orMissing, type StoreRequestFailure } from "./storeRequests.ts"
 import * as Rows from "../../protocol/rules/rows.ts"
@@ -43,6 +44,11 @@ export const commitEmptyRow = Effect.fnUntraced(function* (
   return committed && rows.baseOf(process, { ...row, head: committed.head })
 })
 
+export interface StoredDeletion extends Rows.RowDeletion {
+  /** Returns what becomes of the name's spent keys. By default, they stay until they expire. */
+  readonly changeSpentKeys?: ((head: Rows.RowHead, wallMs: number) => SpentKeysChange) | undefined
+}
+
 /**
  * Commits the deletion of a process, provided that the store still has the row `base`. If the name's `record` is given,
  * the same transaction writes it. The result is as for `commitEmptyRow`.
@@ -52,15 +58,17 @@ export const writeDeletion = (
   rows: RowStore,
   process: NamedProcess,
   base: RowBase,
-  end: Rows.RowDeletion,
+  end: StoredDeletion,
   record?: WrittenName,
   server?: number
 ): Effect.Effect<RowBase | undefined, StoreRequestFailure> =>
   Effect.suspend(() => {
     const id = Rows.commitId(rows.newId(), 0)
-    const row = Rows.endedRow(base.head, end, { holder: node.section, id, wallMs: wallMs() })
-    const items = [sweepRow(process, id, wallMs())]
-    const committed = commitEmptyRow(rows, process, base, row, { items, record, server })
+    const { generations: spent, items: spentItems } = (end.changeSpentKeys ?? keepingSpentKeys)(base.head, wallMs())
+    const row = Rows.endedRow({ ...base.head, spent }, end, { holder: node.section, id, wallMs: wallMs() })
+    const items = [sweepRow(process, id, wallMs(), Math.max(0, ...spent.map(([, untilMs]) => untilMs))), ...spentItems]
+    const written = commitEmptyRow(rows, process, base, row, { items, record, server })
+    const committed = spent.length < base.head.spent.length ? Effect.tap(written, rows.sweepTasksLatch.open) : written
     return record === undefined ? committed : Effect.retry(committed, DELETION_RETRY_POLICY)
   })
 
@@ -72,7 +80,7 @@ export const erase = <E = never>(
   core: Core,
   rows: RowStore,
   process: NamedProcess,
-  end: Rows.RowDeletion,
+  end: StoredDeletion,
   knownBase?: RowBase,
   record?: Effect.Effect<WrittenName, E>
 ): Effect.Effect<RowBase | undefined, E | StoreRequestFailure> =>

@@ -387,11 +387,14 @@ export class RowStore {
     return Effect.map(this.writeItems([this.newMarker(prefix, name)]), this.markerStored.emit)
   }
 
-  writeItems(items: ReadonlyArray<ItemWrite>): Effect.Effect<void, StoreRequestFailure> {
+  writeItems(
+    items: ReadonlyArray<ItemWrite>,
+    concurrency: number = CONCURRENCY.concurrency
+  ): Effect.Effect<void, StoreRequestFailure> {
     const write = ([key, value]: ItemWrite): Effect.Effect<void, StoreRequestFailure> =>
       value === undefined
         ? this.requests.run("remove an item", (store) => store.remove(ITEMS, key))
         : this.requests.run("write an item", (store) => store.put(ITEMS, key, value))
-    return items.length === 0 ? Exit.void : Effect.forEach(items, write, { ...CONCURRENCY, discard: true })
+    return items.length === 0 ? Exit.void : Effect.forEach(items, write, { concurrency, discard: true })
   }
 }

@@ -4,11 +4,14 @@
  */
 import { Effect, Exit, Random } from "effect"
 import type { Callee, EnsuredCallee } from "../../Dispatch.ts"
+import { alreadyExecuted } from "../../process/messages/callIdentity.ts"
 import { isUndeliveredCallError, notRun } from "../../process/messages/notRunErrors.ts"
-import type { CallError } from "../../SwormError.ts"
+import { HAS_SPENT_KEYS } from "../../protocol/rules/spentKeys.ts"
+import { type CallError, StartFailed } from "../../SwormError.ts"
 import {
   CurrentEnsuringCall,
   type EnsuringCall,
+  IsForKey,
   type RegisterForCall,
   type UndecidedRegistration
 } from "../../model/hosted/ensuringCall.ts"
@@ -19,6 +22,22 @@ export const PAUSE_MAX_MS = 500
 
 /** An early registration that ends before its request, such as for invalid args, says nothing about the name. */
 const NOT_SENT: UndecidedRegistration = { reg: undefined, spentMs: 0, isAcknowledged: true }
+
+/**
+ * Returns a callee whose registration fails if the call's key is spent. `isSpent` is asked only after a host has reported that
+ * the name has spent keys, so that the first call of any other name costs no further request.
+ */
+export const unlessKeyIsSpent = (
+  callee: EnsuredCallee,
+  isSpent: (host: string) => Effect.Effect<boolean>
+): EnsuredCallee => ({
+  ...callee,
+  start: Effect.catch(Effect.provideService(callee.start, IsForKey, true), (error) => {
+    if (!(error instanceof StartFailed && error.detail === HAS_SPENT_KEYS)) return Effect.fail(error)
+    const fail: EnsuredCallee["start"] = Effect.fail(alreadyExecuted(callee.name))
+    return Effect.flatMap(isSpent(error.node), (isFound) => isFound ? fail : callee.start)
+  })
+})
 
 /**
  * Retries the call until a handler has begun or the timeout has passed. As with `register`, the first start doesn't

@@ -10,6 +10,7 @@ import type { LocalProcesses } from "../../process/localProcesses.ts"
 import { NO_CHAIN } from "../../process/messages/envelope.ts"
 import { isUndeliveredCallError, notRun } from "../../process/messages/notRunErrors.ts"
 import { outputGate } from "../../process/messages/outputGate.ts"
+import { countCall, turnCountingCall } from "../../process/messages/unrepeatableCalls.ts"
 import { FollowedViews } from "../../process/views/followedViews.ts"
 import { nodeOf, sectionId } from "../../protocol/rules/ids.ts"
 import { Channel } from "../../protocol/wire/wire.ts"
@@ -25,7 +26,7 @@ import { cleanupIntervalMs, makeTicker } from "../../util/time/ticker.ts"
 import { makeConnectionRejecter } from "../transport/visitorRejections.ts"
 import { Caller } from "./caller.ts"
 import { type CallObserver, makeCallObservation, OnStreamAdmitted, TracesLocalCalls } from "./callObservation.ts"
-import { callWithEnsure } from "./callWithEnsure.ts"
+import { callWithEnsure, unlessKeyIsSpent } from "./callWithEnsure.ts"
 import { CastSender } from "./castSender.ts"
 import type { ClosingSworms } from "./closingSworms.ts"
 import { ConnectedNodes } from "./connectedNodes.ts"
@@ -239,16 +240,29 @@ export const make = Effect.fnUntraced(function* (
     return Effect.flatMap(gate, () => beginNow({ ...to, timeoutMs: remainingMs() }, message, input))
   }
 
-  const beginNow = (to: Callee, message: Message, input: unknown) => {
-    const { name, sworm } = to
+  const beginNow = (to: Callee, message: Message, input: unknown): Effect.Effect<unknown, unknown> => {
+    const { name } = to
     const rejection = message.isStream ? rejectsStream(name) : undefined
     if (rejection !== undefined) return Exit.fail(rejection)
     const made = makePayload(name, message, input)
     if (made._tag === "Failure") return made
-    const payload = made.value
-    const callee = message.middleware === undefined ? to : { ...to, headers: currentHeaders(message) }
     const fiber = Fiber.getCurrent()!
     const process = processOf(fiber)
+    const turn = process && turnCountingCall(fiber, message, made.value)
+    return turn === undefined
+      ? send(to, message, made.value, fiber, process)
+      : countCall(turn, name, Effect.withFiber((fiber) => send(to, message, made.value, fiber, process)))
+  }
+
+  const send = (
+    to: Callee,
+    message: Message,
+    payload: unknown,
+    fiber: Fiber.Fiber<unknown, unknown>,
+    process: CallingProcess | undefined
+  ): Effect.Effect<unknown, unknown> => {
+    const { name, sworm } = to
+    const callee = message.middleware === undefined ? to : { ...to, headers: currentHeaders(message) }
     const chain = process?.waits.waitChainOfFiber(fiber)
     const from = chain === undefined ? undefined : process
     const localProcess = processes.getProcessOrAdopted(sworm, name)
@@ -283,9 +297,11 @@ export const make = Effect.fnUntraced(function* (
               ? inSenderSpan("producer", { sworm, name }, message, cast)
               : cast()
             const { pacer } = loadMonitor
-            return localProcess !== undefined && pacer.mustQueue(pacer.background)
+            const paced = localProcess !== undefined && pacer.mustQueue(pacer.background)
               ? Effect.andThen(pacer.wait(pacer.background), sent)
               : sent
+            const turn = turnCountingCall(Fiber.getCurrent()!, message, payload)
+            return turn === undefined ? paced : countCall(turn, name, paced, (isSent) => !isSent)
           })
         )
   })
@@ -304,7 +320,17 @@ export const make = Effect.fnUntraced(function* (
   // The individual attempts of `ensure` bypass the call observer (metrics), so that the observer counts `ensure` as a
   // single call.
   const { call: attempt } = withLocalMessageChecks(localMessages, makeDirectDispatch(begin), checks)
-  const beginEnsured = closing.watching(observing.wrap((callee: EnsuredCallee, message, input) => {
+  const isSpent = (callee: Callee, message: Message, input: unknown, host: string): Effect.Effect<boolean> =>
+    Effect.suspend(() => {
+      const made = makePayload(callee.name, message, input)
+      const call = made._tag === "Success" &&
+        { ...callee, message, payload: made.value, headers: currentHeaders(message) }
+      return call && directory.isSpent?.(call, host) || Exit.succeed(false)
+    })
+  const beginEnsured = closing.watching(observing.wrap((ensured: EnsuredCallee, message, input) => {
+    const callee = message.hasKey === true
+      ? unlessKeyIsSpent(ensured, (host) => isSpent(ensured, message, input, host))
+      : ensured
     const callOnce = (to: Callee) => attempt(to, message, input)
     const isRead = message.isRead === true
     if (!isHere(callee.sworm, callee.name)) return callWithEnsure(callee, isRead, callOnce, nowMs)

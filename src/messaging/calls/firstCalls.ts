@@ -5,6 +5,7 @@
 import { Effect, Fiber } from "effect"
 import { isTraced } from "../../process/load/tracing.ts"
 import { checkName } from "../../model/hosted/nameLimit.ts"
+import { alreadyExecuted } from "../../process/messages/callIdentity.ts"
 import { notRun } from "../../process/messages/notRunErrors.ts"
 import type { CallEffect, OutgoingCall } from "./localCall.ts"
 import type { Located } from "./locator.ts"
@@ -66,6 +67,14 @@ export class FirstCalls {
 
   #callIfRegistered(call: OutgoingCall, timeoutMs: number, isRegistered: boolean): CallEffect {
     if (isRegistered) return this.#calls.begin(call, timeoutMs)
-    return Effect.fail(notRun(call.name, "NotRegistered", checkName("name", call.name)?.message ?? ""))
+    const { message, name, register } = call
+    const isSpent = message.hasKey === true && register === undefined
+      ? this.#parts.directory.isSpent?.({ ...call, timeoutMs })
+      : undefined
+    const fail = (wasExecuted: boolean): CallEffect =>
+      Effect.fail(
+        wasExecuted ? alreadyExecuted(name) : notRun(name, "NotRegistered", checkName("name", name)?.message ?? "")
+      )
+    return isSpent === undefined ? fail(false) : Effect.flatMapEager(isSpent, fail)
   }
 }

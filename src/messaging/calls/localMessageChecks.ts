@@ -9,11 +9,11 @@ import { labelOf, type Message, type PlainCodec } from "../../model/hosted/hoste
 import { describeDifference } from "../../model/schemas/roundTripDifferences.ts"
 import { copyValue } from "../../process/messages/copiedValues.ts"
 import { notRun, wasCallUndelivered } from "../../process/messages/notRunErrors.ts"
+import { asRepeatable } from "../../process/messages/repeatableErrors.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
 import { CallError } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
 import { catchAsFailure, errorOf } from "../../util/effect/exits.ts"
-import { asRepeatable } from "./repeatableErrors.ts"
 import { decodeResponse, describeUndeclaredError, encodeExit, encodingError } from "./responses.ts"
 import { type Report, type SendableChecks, withSendableChecks } from "./sendableChecks.ts"
 
@@ -89,7 +89,10 @@ const withEncoding = (direct: MessageDispatch, { resolve, warn }: CheckFunctions
         const earlierName = resolve(sworm, name)
         return Effect.flatMap(
           Effect.exit(direct.call(callee, message, payload)),
-          (exit) => roundTripResponse([name, earlierName ?? resolve(sworm, name) ?? name], message, exit, warn)
+          (exit) => {
+            const arrived = roundTripResponse([name, earlierName ?? resolve(sworm, name) ?? name], message, exit, warn)
+            return Exit.mapError(arrived, (error) => asRepeatable(error, message, payload))
+          }
         )
       }
       return sendEncoded(name, message, input, call)
@@ -120,8 +123,7 @@ const roundTripResponse = (
   if (undeclaredError !== undefined) {
     warn(`${message.type} ${message.tag}`, `"${name}" can't answer "${labelOf(message)}": ${undeclaredError}`)
   }
-  const arrived = decodeResponse(name, message, { kind, value: msgpack.decode(msgpack.encode(value)) })
-  return message.hasKey === true ? Exit.mapError(arrived, asRepeatable) : arrived
+  return decodeResponse(name, message, { kind, value: msgpack.decode(msgpack.encode(value)) })
 }
 
 const roundTripElements = (

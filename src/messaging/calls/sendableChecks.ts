@@ -13,7 +13,6 @@ import { describe } from "../../util/describe.ts"
 import { catchAsFailure, errorOf } from "../../util/effect/exits.ts"
 import type { CallEffect } from "./localCall.ts"
 import { encodePayload } from "./payloads.ts"
-import { asRepeatable } from "./repeatableErrors.ts"
 import { decodeResponse, describeUndeclaredError, encodeExit, encodingError } from "./responses.ts"
 
 /** Reports a problem. Problems of the same `kind` concern the same message of the same process type. */
@@ -98,7 +97,7 @@ export const withSendableChecks = (
       ? encodingError(name, received)
       : errorOf(decodeResponse(name, message, { kind, value: received.value }))
     if (!(error instanceof CallError)) return exit
-    return Exit.fail(message.hasKey === true ? asRepeatable(error) : error)
+    return Exit.fail(error)
   }
 
   const checkElements = (name: string, message: Message, stream: ResponseStream): ResponseStream =>

@@ -35,5 +35,10 @@ export const CurrentEnsuringCall: Context.Reference<EnsuringCall | undefined> = 
   defaultValue: () => undefined
 })
 
+/** Is set while a call with a key, which has not been checked against the spent keys of its name, registers that name. */
+export const IsForKey: Context.Reference<boolean> = Context.Reference("sworm/IsForKey", {
+  defaultValue: (): boolean => false
+})
+
 /** Registers a call's name, and returns whether the call can continue. With `earlyTimeoutMs`, the registration is early. */
 export type RegisterForCall = (earlyTimeoutMs?: number) => Effect.Effect<boolean | UndecidedRegistration>

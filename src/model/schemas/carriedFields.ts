@@ -15,7 +15,8 @@ import { structsOf } from "./unknownFields.ts"
 
 const CARRIED_FIELD = new SchemaAST.PropertySignature(CARRIED, Schema.optionalKey(Schema.Unknown).ast)
 
-const representationOf = ({ annotations }: AST): unknown => Object(annotations?.["representation"]).id
+/** Returns the id by which Effect identifies a built-in declaration. */
+export const representationOf = ({ annotations }: AST): unknown => Object(annotations?.["representation"]).id
 
 /** Tests that hash sets and hash maps can be recognized in a schema. */
 export const hashCollectionsProbe: Probe = /* @__PURE__ */ new Probe(() =>

@@ -12,13 +12,13 @@ import { plainSchema } from "./plainSchema.ts"
 /** Copies a value, or throws if the value doesn't have the structure of the schema. */
 export type Copier = (value: unknown) => unknown
 
-type Fields = Record<PropertyKey, unknown>
+type Properties = Record<PropertyKey, unknown>
 
 const mismatch = (): never => {
   throw new TypeError("the value doesn't match its schema")
 }
 
-const isObject = (value: unknown): value is Fields => typeof value === "object" && value !== null
+const isObject = (value: unknown): value is Properties => typeof value === "object" && value !== null
 
 const copyScalar: Copier = (value) => isObject(value) ? mismatch() : value
 
@@ -110,7 +110,7 @@ const objectCopier = (ast: SchemaAST.Objects): Copier => {
   const fields = propertySignatures.map(({ name, type }) => ({ name, copy: copierOf(type) }))
   return (value) => {
     if (!isObject(value)) return mismatch()
-    const result: Fields = {}
+    const result: Properties = {}
     for (const { copy, name } of fields) {
       const field = value[name]
       if (field !== undefined) result[name] = copy(field)
@@ -214,7 +214,7 @@ const byTag = (members: ReadonlyArray<AST>): Copier | undefined => {
   for (const field of literals[0]!.keys()) {
     const copiers = new Map(members.map((member, at) => [literals[at]!.get(field), copierOf(member)]))
     if (copiers.size < members.length || copiers.has(undefined)) continue
-    return (value) => (copiers.get((value as Fields)[field]) ?? mismatch)(value)
+    return (value) => (copiers.get((value as Properties)[field]) ?? mismatch)(value)
   }
   return undefined
 }

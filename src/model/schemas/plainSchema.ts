@@ -38,7 +38,8 @@ const acceptsNull = (type: AST): boolean => {
   return _tag === "Null" || _tag === "Declaration" || _tag === "Any"
 }
 
-const omitUndefined = (type: AST): AST => {
+/** Makes the schema of an optional field encode `undefined` by omitting the field. */
+export const omitUndefined = (type: AST): AST => {
   if (type._tag === "Undefined" && type.encoding) {
     return withChanges(type, { encoding: [new SchemaAST.Link(type.encoding[0].to, OMIT_UNDEFINED)] })
   }

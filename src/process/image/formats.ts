@@ -121,7 +121,7 @@ export const decodeAttachments = (
   }
   const timerState = takeEntry(TIMER_STATE_ID, decodeTimerState)
   const ledger = takeEntry(LEDGER_ID, ledgerFormat.decode)
-  const answers = ResponseCache.decode(rest, now, type?.options.rememberKeysMs, type?.options.latestKeysExtraMs)
+  const answers = ResponseCache.decode(rest, now, type?.options.rememberKeysMs)
   return { timerState, ledger, answers }
 }
 

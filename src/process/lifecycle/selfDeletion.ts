@@ -51,7 +51,7 @@ export class SelfDeletion<P extends EndingProcess<P>> {
       return process.lifecycle.startOver()
     }
     if (!this.delayDeletionForSends()) {
-      const writeDeletion = this.commit()
+      const writeDeletion = this.commit("Ended")
       if (writeDeletion === undefined) return process.owner.ended(process, "Ended", "")
       if (this.#commitFiber === undefined) this.#deleteAfterCommit(writeDeletion)
     }
@@ -152,8 +152,8 @@ export class SelfDeletion<P extends EndingProcess<P>> {
    * Stores the deletion that the process has requested, and returns whether the store has accepted it. Returns
    * `undefined` for a process in memory.
    */
-  commit(): Effect.Effect<boolean> | undefined {
-    const attempt = this.#process.snapshots?.committer.store?.writeDeletion(this.#process)
+  commit(reason: "Ended" | "Crashed"): Effect.Effect<boolean> | undefined {
+    const attempt = this.#process.snapshots?.committer.store?.writeDeletion(this.#process, reason === "Ended")
     if (attempt === undefined) return undefined
     const isUndecided = (outcome: CommitOutcome): boolean =>
       outcome !== STORED && outcome !== SUPERSEDED && this.#process.status !== "closed"

@@ -9,10 +9,10 @@ import { CallError } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
 import { catchAsFailure } from "../../util/effect/exits.ts"
 
-type Outcome = Exit.Exit<unknown, unknown>
+type CopyExit = Exit.Exit<unknown, unknown>
 
 /** Copies a value. If the copier rejects the value, the codec decides, and says what doesn't match the schema. */
-export const copyValue = (codec: PlainCodec, value: unknown): Outcome => {
+export const copyValue = (codec: PlainCodec, value: unknown): CopyExit => {
   try {
     return Exit.succeed(codec.copy === undefined ? value : codec.copy(value))
   } catch {
@@ -36,7 +36,7 @@ interface Responder {
 }
 
 /** Copies a response, or the elements and the error of a stream. */
-export const copyResponse = (process: Responder, message: Message, exit: Outcome): Outcome => {
+export const copyResponse = (process: Responder, message: Message, exit: CopyExit): CopyExit => {
   if (exit._tag === "Failure") return copyError(process, message, exit)
   if (!message.isStream) return copyResult(process, message, exit.value)
   if (message.success.copy === undefined) return exit
@@ -46,12 +46,12 @@ export const copyResponse = (process: Responder, message: Message, exit: Outcome
   ))
 }
 
-const copyResult = (process: Responder, message: Message, value: unknown): Outcome => {
+const copyResult = (process: Responder, message: Message, value: unknown): CopyExit => {
   const copy = copyValue(message.success, value)
   return copy._tag === "Success" ? copy : unsendable(process, message, describe(copy))
 }
 
-const copyError = (process: Responder, message: Message, exit: Exit.Failure<unknown, unknown>): Outcome => {
+const copyError = (process: Responder, message: Message, exit: Exit.Failure<unknown, unknown>): CopyExit => {
   const failure = exit.cause.reasons.find(Cause.isFailReason)
   if (failure === undefined || failure.error instanceof CallError) return exit
   const copy = copyValue(message.error, failure.error)
@@ -61,7 +61,7 @@ const copyError = (process: Responder, message: Message, exit: Exit.Failure<unkn
 }
 
 /** Only the log gets the original error, which may contain data that the caller must not see. */
-const unsendable = (process: Responder, message: Message, detail: string, original = ""): Outcome => {
+const unsendable = (process: Responder, message: Message, detail: string, original = ""): CopyExit => {
   const { name, sworm } = process
   process.warn(
     `"${name}" of "${sworm}" can't answer "${labelOf(message)}": ${detail}${original}`,

@@ -114,7 +114,7 @@ export const callError = (
 export const rejectedCall: typeof callError = ({ name }, code, detail) => Exit.fail(notRun(name, code, detail))
 
 /** Fails a message that has reached its turn, without running its handler. */
-export const rejectInTurn = (envelope: Envelope, error: CallError): Exit.Exit<never, CallError> => {
+export const rejectInTurn = (envelope: Pick<Envelope, "refusal">, error: CallError): Exit.Exit<never, CallError> => {
   envelope.refusal = error
   return Exit.fail(error)
 }

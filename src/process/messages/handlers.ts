@@ -41,7 +41,7 @@ type HandlerOutcome = Exit.Exit<unknown, unknown>
 type AfterHandler = (envelope: Envelope, exit: HandlerOutcome) => void
 
 interface HandlingProcess extends InvokedProcess, ReplyingProcess, WaitingProcess {
-  readonly owner: Pick<OwnerOf<this>, "deadlines" | "maxAnswerBytes" | "sends" | "timings">
+  readonly owner: Pick<OwnerOf<this>, "deadlines" | "maxAnswerBytes" | "sends" | "spentKeysOf" | "timings">
   readonly existing: {
     readonly followers: Pick<Followers, "handled"> | undefined
     readonly waits: WaitingProcess["waits"] | undefined

@@ -2,18 +2,16 @@
  * Runs each message with an idempotency key (the `primaryKey` of an Rpc) once. A retry gets the first response.
  *
  * - The check runs inside the middleware, so that a rejected message neither reads nor records a response.
- * - With `Process.KeyPerCaller` each caller has its own keys. A response has the fingerprint of its payload, and
+ * - With `Process.KeyPerCaller` each caller has its own keys. A response has the fingerprints of its payload, and
  *   the key is rejected with any other, unless `Process.SamePayload` is `false`.
- * - A response is remembered if the handler has succeeded, or has failed with an error that the message declares. A
- *   crash or an interruption rolls the turn back (`processImage.ts`), and the next message with the key runs the
- *   handler again.
+ * - A response is remembered if the handler has succeeded or failed. A crash or an interruption rolls the turn back
+ *   (`processImage.ts`), and the next message with the key runs the handler again. So does the message after a `CallError`,
+ *   if the turn has had no effect that a second run could double (`unrepeatableCalls.ts`).
  * - Responses are part of the image: they are in the same snapshots as the state, move with the state, and are rolled
  *   back with it after a crash.
+ * - A process that stops leaves its keys without their responses (`protocol/rules/spentKeys.ts`).
  */
-import { Cause, Duration, Effect, Exit, PrimaryKey } from "effect"
-import type { Message } from "../../model/hosted/hostedSworm.ts"
-import { expiringAt, isExpiring, MAX_PAGE_ENTRIES } from "../../durable/collections/rules.ts"
-import { payloadFingerprint } from "../../protocol/rules/payloadFingerprint.ts"
+import { Duration, Effect, Exit } from "effect"
 import {
   currentMoment,
   type Origin,
@@ -22,37 +20,35 @@ import {
   ResponseCache,
   scopedId
 } from "../../protocol/rules/responseCache.ts"
-import { CALL_ERROR, FAILURE, SUCCESS } from "../../protocol/wire/callFrames.ts"
 import { estimateBytes } from "../../protocol/wire/estimateBytes.ts"
 import { textOf } from "../../protocol/wire/failureText.ts"
-import { CallError } from "../../SwormError.ts"
+import type { CallError } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
+import { isSuccessExit } from "../../util/effect/exits.ts"
 import { polling } from "../../util/time/pollingLoops.ts"
-import { decodeSpilled } from "../image/formats.ts"
+import type { OwnerOf } from "../owner.ts"
 import type { ProcessBase } from "../processBase.ts"
-import { ProcessCollections } from "../state/processCollections.ts"
 import { CurrentWriter } from "../state/processImage.ts"
-import { callError, type Envelope, HALF_DONE_DETAIL, rejectInTurn } from "./envelope.ts"
+import { alreadyExecuted, fingerprintsOfCall, hashesOfCall, keyedIdOf, whyKeyIsUnusable } from "./callIdentity.ts"
+import { callError, type Envelope, rejectInTurn } from "./envelope.ts"
 import { afterPrecondition } from "./middleware.ts"
 import { notRun } from "./notRunErrors.ts"
+import { storedResponsesOf } from "./overflowResponses.ts"
+import {
+  decodeResponse,
+  encodeResponse,
+  HALF_DONE_RESPONSE,
+  TOO_LARGE_RESPONSE,
+  unsendableResponse
+} from "./rememberedResponses.ts"
+import { asRemembered } from "./repeatableErrors.ts"
 
 type KeyedResult = Effect.Effect<unknown, unknown>
-
-/** The remembered responses that are in the store, because there was no room for them in memory. */
-interface StoredResponses {
-  readonly hasRoom: boolean
-  /** Looks a response up. Returns `undefined` if the store is known to have no response with this id. */
-  readonly find: (
-    id: string,
-    caller: string | undefined
-  ) => Effect.Effect<ResponseCache | undefined, CallError> | undefined
-  readonly add: (id: string, caller: string | undefined, answer: ResponseCache) => void
-}
 
 /** A process that remembers the responses to messages with an idempotency key. */
 export interface KeyedProcess extends ProcessBase {
   /** The node limits the total size of the responses, since a move transfers them in one request with the state. */
-  readonly owner: { readonly maxAnswerBytes: number }
+  readonly owner: Pick<OwnerOf<never>, "maxAnswerBytes" | "spentKeysOf">
   readonly self: object
 }
 
@@ -63,14 +59,13 @@ export const expireResponses = (process: KeyedProcess): boolean => {
   return rememberedResponses !== undefined && rememberedResponses.size > 0
 }
 
-const idOfKeyed = ({ message, payload }: Envelope): string | undefined =>
-  PrimaryKey.isPrimaryKey(payload) ? `${message.tag}\n${PrimaryKey.value(payload)}` : undefined
-
 /** Runs the handler of a message with an idempotency key, unless a response is remembered for that key. */
 export const handleOnce = (process: KeyedProcess, envelope: Envelope, handle: () => KeyedResult): KeyedResult => {
   const { keyCaller, tag } = envelope.message
-  const id = idOfKeyed(envelope)
+  const id = keyedIdOf(envelope)
   if (id === undefined) return afterPrecondition(process, envelope.message, handle)
+  const whyUnusable = whyKeyIsUnusable(tag, id)
+  if (whyUnusable !== undefined) return rejectMessage(process, envelope, notRun(process.name, "Encoding", whyUnusable))
   if (keyCaller === undefined) return handleForCaller(process, envelope, id, undefined, handle)
   return Effect.flatMap(Effect.exit(keyCaller as Effect.Effect<unknown>), (callerExit) => {
     if (callerExit._tag === "Success" && typeof callerExit.value === "string") {
@@ -96,23 +91,24 @@ const handleForCaller = (
   caller: string | undefined,
   handle: () => KeyedResult
 ): KeyedResult => {
-  const { message, payload } = envelope
-  const { name } = process
-  const fingerprintExit = message.needsSamePayload === true ? fingerprintOf(message, payload) : undefined
+  const { message } = envelope
+  const { name, type: { options } } = process
+  const fingerprintExit = message.needsSamePayload === true ? fingerprintsOfCall(envelope) : undefined
   if (fingerprintExit?._tag === "Failure") {
     return rejectMessage(process, envelope, notRun(name, "Encoding", describe(fingerprintExit)))
   }
-  const origin = caller === undefined && fingerprintExit === undefined
+  const fingerprints = fingerprintExit?.value
+  const origin = (caller ?? fingerprints) === undefined
     ? undefined
-    : { caller, fingerprint: fingerprintExit?.value }
+    : { caller, fingerprint: fingerprints?.stored.join(" ") }
   const replayResponse = (rememberedResponses: ResponseCache | undefined): KeyedResult | undefined => {
-    const nowMs = process.nowMs()
-    if (origin !== undefined && rememberedResponses?.hasDifferentPayload(id, nowMs, origin) === true) {
-      const error = notRun(name, "KeyReused", OTHER_PAYLOAD)
-      return rejectMessage(process, envelope, error)
+    const [nowMs, earlierMs] = [process.nowMs(), options.rememberKeysMs - options.sharedKeysMs]
+    const first = rememberedResponses?.fingerprintsOf(id, nowMs, caller, earlierMs)
+    if (first !== undefined && fingerprints?.all().some((fingerprint) => first.includes(fingerprint)) === false) {
+      return rejectMessage(process, envelope, notRun(name, "KeyReused", OTHER_PAYLOAD))
     }
-    const answer = rememberedResponses?.get(id, nowMs, caller)
-    return answer && decodeResponse(process, message, answer)
+    const answer = rememberedResponses?.get(id, nowMs, caller, earlierMs)
+    return answer && Exit.mapError(decodeResponse(process, message, answer), asRemembered)
   }
   if (process.image.parts.answers?.running.has(scopedId(id, caller)) === true) {
     const detail = `"${message.tag}" is being handled, and waits for this call with the same key. Use another key`
@@ -121,11 +117,35 @@ const handleForCaller = (
   const responseInMemory = replayResponse(process.image.parts.answers)
   if (responseInMemory !== undefined) return responseInMemory
   const runFirstTime = (): KeyedResult =>
-    afterPrecondition(process, message, () => handleFirstCallOfKey(process, envelope, id, origin, handle))
+    unlessSpent(
+      process,
+      envelope,
+      () => hashesOfCall(envelope, id, caller),
+      () => afterPrecondition(process, message, () => handleFirstCallOfKey(process, envelope, id, origin, handle))
+    )
   const storedLookup = storedResponsesOf(process)?.find(id, caller)
   return storedLookup === undefined
     ? runFirstTime()
     : Effect.flatMap(storedLookup, (found) => replayResponse(found) ?? runFirstTime())
+}
+
+/** Fails a call that an earlier process with this name has executed. Most names have no spent keys, and need no hashes. */
+const unlessSpent = (
+  process: KeyedProcess,
+  envelope: Envelope,
+  hashes: () => ReadonlyArray<string>,
+  handle: () => KeyedResult
+): KeyedResult => {
+  const { image: { parts: { answers } }, name, owner, spec, sworm } = process
+  if (spec.restart === "permanent" && hashes().some((hash) => answers?.hasSpent(hash, process.nowMs()))) {
+    return Exit.fail(alreadyExecuted(name))
+  }
+  const lookup = owner.spentKeysOf?.(sworm, name)
+  if (lookup === undefined || (isSuccessExit(lookup) && lookup.value === undefined)) return handle()
+  return Effect.matchEffect(Effect.flatMap(lookup, (lookUp) => lookUp?.(hashes()) ?? Exit.succeed(false)), {
+    onFailure: (detail) => rejectMessage(process, envelope, notRun(name, "StoreUnavailable", detail)),
+    onSuccess: (isSpent) => isSpent ? Exit.fail(alreadyExecuted(name)) : handle()
+  })
 }
 
 const handleFirstCallOfKey = (
@@ -144,38 +164,34 @@ const handleFirstCallOfKey = (
   }
   envelope.turn?.whenHalfDone(() => {
     if (!rememberedResponses.running.has(callerScopedId)) return
-    remember(process, rememberedResponses, id, [CALL_ERROR, HALF_DONE_DETAIL], origin)
+    remember(process, rememberedResponses, id, HALF_DONE_RESPONSE, origin)
     // The response that was just remembered is provisional. The final response has to replace it, so the final response
     // must go to memory too, and not to the store.
     overflowStore = undefined
   })
   const trackedHandler = Effect.suspend(() => {
     rememberedResponses.running.add(callerScopedId)
+    envelope.turn?.countUnrepeatableCalls(0)
     return handle()
   })
-  return Effect.onExit(trackedHandler, (exit) =>
+  const hadEffect = (): boolean => envelope.turn?.unrepeatableCalls !== 0 || process.image.isChangedBy(envelope.turn)
+  let isRemembered = false
+  const rememberingHandler = Effect.onExit(trackedHandler, (exit) =>
     Effect.map(CurrentWriter, (turn) => {
       rememberedResponses.running.delete(callerScopedId)
-      const response = encodeResponse(message, exit)
+      const response = encodeResponse(message, exit, hadEffect)
       // No response is remembered if the turn will be rolled back. That can happen even if the handler has finished
       // normally, for example after a send has found the outbox full.
       if (response === undefined || turn?.error !== undefined) return
+      isRemembered = true
+      // A `permanent` process keeps only the keys in its memory when it starts over.
+      if (process.isStopDue) overflowStore = undefined
       const answers = overflowStore === undefined ? rememberedResponses : new ResponseCache()
       remember(process, answers, id, response, origin)
       envelope.turn?.markResponseRemembered()
       if (turn?.isVoid !== true) overflowStore?.add(id, caller, answers)
     }))
-}
-
-/** Returns the fingerprint of a payload. The payload of a local call has not been encoded yet, so encoding may fail. */
-const fingerprintOf = (message: Message, payload: unknown): Exit.Exit<string, unknown> => {
-  const encoded = message.payload.encode(payload)
-  if (encoded._tag === "Failure") return Exit.failCause(encoded.cause)
-  try {
-    return Exit.succeed(payloadFingerprint(encoded.value))
-  } catch (error) {
-    return Exit.fail(`payload of "${message.tag}": ${textOf(error)}`)
-  }
+  return Effect.mapError(rememberingHandler, (error) => isRemembered ? asRemembered(error) : error)
 }
 
 /** Fails a message without running its handler. The rejection of a cast is logged, since no caller gets the error. */
@@ -187,11 +203,6 @@ const rejectMessage = (process: KeyedProcess, envelope: Envelope, error: CallErr
   }
   return rejectInTurn(envelope, error)
 }
-
-const unsendableResponse = (reason: string): PlainResponse => [
-  CALL_ERROR,
-  `it was executed before, and its answer can't be sent: ${reason}`
-]
 
 const remember = (
   process: KeyedProcess,
@@ -226,43 +237,6 @@ const overloadedError = (
   return notRun(name, "Overloaded", detail)
 }
 
-const TOO_LARGE_RESPONSE: PlainResponse = [
-  CALL_ERROR,
-  "it was executed before, and its answer is too large to be remembered"
-]
-
-/**
- * Encodes the response to remember. Returns `undefined` if the handler has crashed, was interrupted, or has failed with
- * an undeclared `CallError`.
- */
-const encodeResponse = ({ error, success }: Message, exit: Exit.Exit<unknown, unknown>): PlainResponse | undefined => {
-  if (exit._tag === "Success") {
-    const encoded = success.encode(exit.value)
-    // A result that can't be encoded is remembered as an error, since the handler must not run again.
-    return encoded._tag === "Success" ? [SUCCESS, encoded.value] : unsendableResponse(describe(encoded))
-  }
-  if (Cause.hasDies(exit.cause)) return undefined
-  const reason = exit.cause.reasons.find(({ _tag }) => _tag === "Fail")
-  if (reason?._tag !== "Fail") return undefined
-  const encoded = error.encode(reason.error)
-  if (encoded._tag === "Success") return [FAILURE, encoded.value]
-  // A declared error may fail a check of its schema. Its turn still commits, so a response has to be remembered.
-  return reason.error instanceof CallError ? undefined : unsendableResponse(describe(encoded))
-}
-
-const decodeResponse = (
-  process: KeyedProcess,
-  message: Message,
-  [kind, value]: PlainResponse
-): Exit.Exit<unknown, unknown> => {
-  if (kind === CALL_ERROR) {
-    return callError(process, value === HALF_DONE_DETAIL ? "OutcomeUnknown" : "Encoding", String(value))
-  }
-  const decoded = (kind === SUCCESS ? message.success : message.error).decode(value)
-  if (decoded._tag === "Failure") return callError(process, "Encoding", describe(decoded))
-  return kind === SUCCESS ? decoded : Exit.fail(decoded.value)
-}
-
 // ---- expiry
 //
 // Expired responses are deleted periodically, since a process may get no further messages.
@@ -280,66 +254,5 @@ export const makeResponseExpiry = (fork: (effect: Effect.Effect<void>) => void):
   return (process) => {
     processes.add(process)
     poll(fork)
-  }
-}
-
-// ---- responses in the store
-//
-// A store with transactions holds the responses for which a process has no room in memory. They are entries of expiring
-// collections, one collection for each period of `rememberKeys`. While such entries exist, each new key costs a read,
-// which also looks up the keys of the queued messages.
-
-/** The maximum number of queued messages whose keys are looked up in one read. */
-const READ_AHEAD_MESSAGES = 128
-const MAX_KEY_LENGTH = 200
-
-/**
- * For each process, the idempotency keys that its last read of the store has not found, so that they needn't be read
- * again.
- */
-const missingKeysByProcess = new WeakMap<object, { readonly epoch: number; readonly keys: Set<string> }>()
-
-/**
- * Returns the keys under which a response is stored. A response is also stored without its caller's id, for a retry
- * that reaches a deployment without `KeyPerCaller`.
- */
-const entryKeysOf = (id: string, caller: string | undefined): ReadonlyArray<string> =>
-  (caller === undefined ? [id] : [id, scopedId(id, caller)]).map((key) =>
-    key.length <= MAX_KEY_LENGTH && key.isWellFormed()
-      ? key
-      : `${key.slice(0, MAX_KEY_LENGTH).toWellFormed()} ${payloadFingerprint(key)}`
-  )
-
-const storedResponsesOf = (process: ProcessBase): StoredResponses | undefined => {
-  const access = process.snapshots?.items
-  if (access === undefined) return undefined
-  const entries = new ProcessCollections(process)
-  const { rememberKeysMs } = process.type.options
-  return {
-    hasRoom: entries.generations !== undefined,
-    find: (id, caller) => {
-      const { epoch } = process
-      const { generations } = entries
-      const periodCount = [...generations?.keys() ?? []].filter(isExpiring).length
-      if (periodCount === 0) return undefined
-      const [ownKeys, missingKeys] = [entryKeysOf(id, caller), missingKeysByProcess.get(process)]
-      if (missingKeys?.epoch === epoch && ownKeys.every((key) => missingKeys.keys.has(key))) return undefined
-      const queuedIds = process.queued.slice(0, READ_AHEAD_MESSAGES).flatMap((envelope) => idOfKeyed(envelope) ?? [])
-      const keys = [...ownKeys, ...queuedIds.flatMap((queuedId) => entryKeysOf(queuedId, caller))].slice(
-        0,
-        MAX_PAGE_ENTRIES / periodCount
-      )
-      return Effect.map(entries.getExpiring(keys), (found) => {
-        missingKeysByProcess.set(process, { epoch, keys: new Set(keys.filter((_, at) => found[at]!.length === 0)) })
-        return decodeSpilled(found.slice(0, ownKeys.length).flat(), currentMoment(process), rememberKeysMs)
-      })
-    },
-    add: (id, caller, answer) => {
-      const collection = expiringAt(Math.ceil((Math.floor(process.wallMs() / rememberKeysMs) + 2) * rememberKeysMs))
-      for (const key of entryKeysOf(id, caller)) {
-        missingKeysByProcess.get(process)?.keys.delete(key)
-        entries.append(collection, key, answer.encode())
-      }
-    }
   }
 }

@@ -27,7 +27,7 @@ import { type StreamingProcess, StreamWriter } from "./streamWriter.ts"
 type InvocationEffect = Effect.Effect<unknown, unknown>
 
 export interface InvokedProcess extends StreamingProcess, KeyedProcess {
-  readonly owner: Pick<OwnerOf<this>, "deadlines" | "maxAnswerBytes" | "sends">
+  readonly owner: Pick<OwnerOf<this>, "deadlines" | "maxAnswerBytes" | "sends" | "spentKeysOf">
   readonly self: Self<unknown, never>
   readonly code: Pick<ProcessCode, "context" | "openStream">
   readonly handlers: StreamingProcess["handlers"] & { stateForReadOnlyMessage(envelope: Envelope): unknown }

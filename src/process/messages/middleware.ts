@@ -45,8 +45,8 @@ export const missingMiddleware = (
 
 /** Runs a handler within the middleware of its message. */
 export const runInMiddleware = (
-  process: ProcessBase,
-  envelope: Envelope,
+  process: Pick<ProcessBase, "name" | "node" | "sworm" | "type" | "warn">,
+  envelope: Omit<Envelope, "answer" | "chain" | "forward" | "from">,
   scope: Scope.Scope,
   handle: () => HandlerEffect
 ): HandlerEffect => {

@@ -402,9 +402,7 @@ export abstract class ProcessImage {
 
   /** Returns the remembered responses, to which a turn adds its response. The table is created on first use. */
   openResponses(): ResponseCache {
-    if (this.#parts.answers === undefined) {
-      this.set({ answers: new ResponseCache(this.process.type.options.latestKeysExtraMs) })
-    }
+    if (this.#parts.answers === undefined) this.set({ answers: new ResponseCache() })
     return this.#parts.answers!
   }
 
@@ -469,6 +467,16 @@ export abstract class ProcessImage {
       WRITTEN_PARTS.every((part) => before.image[part] === current.image[part])
     return !isSame &&
       (this.#history.authorsSinceVersion(before.version).includes(turn) || this.#isChangedInPlace(before))
+  }
+
+  /** Whether a turn has changed anything so far, even in place, or has let a reentrant call commit a change. */
+  isChangedBy({ checkpoint, isHalfDone }: Turn): boolean {
+    const [{ image, packed }, current] = [checkpoint, this.checkpoint().image]
+    if (isHalfDone || WRITTEN_PARTS.some((part) => image[part] !== current[part])) return true
+    // Without the encoded state, only a new object or a write of the turn reveals a change.
+    return packed === undefined
+      ? !Object.is(image.state, current.state) || this.#history.authorsSinceVersion(checkpoint.version).length > 0
+      : this.#isChangedInPlace({ ...checkpoint, image: current })
   }
 
   /** Called when a handler has ended. It may have changed the objects of the state in place. */
@@ -644,10 +652,16 @@ export abstract class ProcessImage {
     return restored && { ...restored, ageMs: stored && Math.max(0, this.process.wallMs() - stored.takenMs) }
   }
 
-  /** Drops the state and the remembered responses before a start from the args. Timers and sends stay. */
-  reset(preservesStop: boolean): void {
+  /**
+   * Drops the state and the remembered responses before a start from the args. Timers and sends stay. With `spendsKeys`, a
+   * retry of an earlier call fails instead of running again.
+   */
+  reset(preservesStop: boolean, spendsKeys: boolean): void {
+    const { process } = this
     this.#initialState = NOT_STARTED
-    this.set({ answers: undefined, lastWrite: undefined, memo: undefined })
+    const responses = spendsKeys ? this.#parts.answers : undefined
+    const answers = responses?.spent(currentMoment(process), process.type.options.rememberKeysMs)
+    this.set({ answers, lastWrite: undefined, memo: undefined })
     if (this.isStopping && !preservesStop) this.setTimerState({ isStopping: false })
     this.release(Infinity)
     this.writableHistory.unencodable = undefined
@@ -879,6 +893,7 @@ export class Turn extends Writer {
   #isVoid = false
   #isHalfDone = false
   #recordHalfDone: (() => void) | undefined
+  #unrepeatableCalls: number | undefined
 
   constructor(image: ProcessImage, name: string) {
     super(image)
@@ -891,6 +906,15 @@ export class Turn extends Writer {
 
   get isVoid(): boolean {
     return this.#isVoid
+  }
+
+  /** The number of the handler's calls and casts that a second run could double. Only a keyed turn counts them. */
+  get unrepeatableCalls(): number | undefined {
+    return this.#unrepeatableCalls
+  }
+
+  countUnrepeatableCalls(change: number): void {
+    this.#unrepeatableCalls = (this.#unrepeatableCalls ?? 0) + change
   }
 
   invalidate(): void {

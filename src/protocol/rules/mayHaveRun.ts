@@ -25,6 +25,10 @@ export const hasNotRun = (error: unknown): boolean =>
 export const asMayHaveRun = <E>(error: E): E =>
   hasNotRun(error) ? (error as CallOutcomeError<E>)[withMayHaveRun]() : error
 
+/** Ends the detail of a `CallError` that is the remembered response of a key, and that a retry therefore can't overcome. */
+export const REMEMBERED_NOTE =
+  "The key of the call remembers this error, so a retry gets it again. Check what the call has done before you use a new key"
+
 /** Whether the code of a `CallError` says that no response has arrived, so that a retry may get one. */
 export const isUnanswered = (code: string): boolean =>
   code === "Timeout" || code === "StoreUnavailable" || code === "StateUnreachable" || code === "OutcomeUnknown"

@@ -7,7 +7,7 @@ import { hash64 } from "./hash.ts"
 const isDate = (value: unknown): boolean => Object.prototype.toString.call(value) === "[object Date]"
 
 /** Returns a string that is equal for equal values, in whatever order their fields are. */
-const canonicalString = (value: unknown): string => {
+export const canonicalString = (value: unknown): string => {
   if (typeof value === "string" || isDate(value)) return JSON.stringify(value)
   if (typeof value !== "object" || value === null) return String(value)
   if (Symbol.iterator in value) return `[${Array.from(value as Iterable<unknown>, canonicalString).join()}]`

@@ -19,15 +19,15 @@ import { msgpack } from "../wire/codec.ts"
 import { concatBytes } from "../wire/concatBytes.ts"
 import { asArray, asCount, asText, optional } from "../wire/decoders.ts"
 import { hash32 } from "./hash.ts"
+import { spentHash, type SpentKey } from "./spentKeys.ts"
 
-/** How long a response is remembered, unless its process type chooses another time. */
+/** How long a process in memory remembers a response, unless its type chooses another time. */
 export const RESPONSE_RETENTION_MS = 10 * 60_000
-/** Unless its type chooses a time, a durable process remembers this many of its latest responses for `LATEST_RETENTION_MS`. */
-const LATEST_COUNT = 1000
-export const LATEST_RETENTION_MS = 24 * 3_600_000
+/** How long a durable process remembers a response, unless its type chooses another time. */
+export const DURABLE_RETENTION_MS = 24 * 3_600_000
 /**
- * The most responses that a process remembers. At the limit, the process rejects messages with new keys until the
- * oldest responses expire.
+ * The most responses that a process has in memory. Beyond that, a durable process puts responses into the store, and any
+ * other process rejects messages with new keys until the oldest responses expire.
  */
 export const MAX_ANSWERS = 10_000
 
@@ -61,8 +61,12 @@ export type PlainResponse = readonly [kind: number, value: unknown]
  */
 export interface Origin {
   readonly caller?: string | undefined
+  /** A payload can have several fingerprints, which are separated by spaces. */
   readonly fingerprint?: string | undefined
 }
+
+/** Begins the id of an entry that has only the hash of a spent key. No message has an empty tag. */
+const SPENT_ID_PREFIX = "\nspent "
 
 /**
  * The id that marks an encoded entry as the `Origin` of the preceding response. The id can't collide with the id of a
@@ -77,7 +81,7 @@ export const scopedId = (id: string, caller: string | undefined): string =>
 interface RememberedResponse {
   readonly id: string
   readonly origin: Origin | undefined
-  /** When the response expires unless it is among the latest, by the monotonic clock of this node. */
+  /** When the response expires, by the monotonic clock of this node. */
   readonly untilMs: number
   /** The encoded response, followed by its encoded `origin` if it has one. */
   readonly encoded: Uint8Array
@@ -122,16 +126,8 @@ export class ResponseCache {
   #recentResponses: Array<RememberedResponse> = []
   #recentBytes = 0
   #blockBytes = 0
-  /** The encoded size of `#responses`. The blocks may also have expired responses. */
-  #liveBytes = 0
   /** The idempotency keys, as `scopedId` returns them, of the messages that are being handled for the first time. */
   readonly running: Set<string> = new Set()
-  readonly #extraMs: number
-
-  /** The latest responses are remembered for `extraMs` longer than the others, as long as there is room. */
-  constructor(extraMs: number = 0) {
-    this.#extraMs = extraMs
-  }
 
   get size(): number {
     return this.#responses.size
@@ -142,8 +138,9 @@ export class ResponseCache {
     return this.#blockBytes + this.#recentBytes
   }
 
-  get(id: string, nowMs: number, caller?: string): PlainResponse | undefined {
-    const remembered = this.#find(id, nowMs, caller)
+  /** Returns the response for a caller. A match with and without a caller ends `earlierMs` before the response expires. */
+  get(id: string, nowMs: number, caller?: string, earlierMs = 0): PlainResponse | undefined {
+    const remembered = this.#find(id, nowMs, caller, earlierMs)
     return remembered && decodeRememberedResponse(remembered)
   }
 
@@ -155,22 +152,21 @@ export class ResponseCache {
     )
   }
 
-  /** Whether the response that `get` returns is known to belong to a different payload. */
-  hasDifferentPayload(id: string, nowMs: number, { caller, fingerprint }: Origin): boolean {
-    const firstFingerprint = this.#find(id, nowMs, caller)?.origin?.fingerprint
-    return firstFingerprint !== undefined && fingerprint !== undefined && firstFingerprint !== fingerprint
+  /** Returns the fingerprints of the payload to which the result of `get` belongs, if they are known. */
+  fingerprintsOf(id: string, nowMs: number, caller?: string, earlierMs = 0): ReadonlyArray<string> | undefined {
+    return this.#find(id, nowMs, caller, earlierMs)?.origin?.fingerprint?.split(" ")
   }
 
   /**
    * Finds the response for a caller. While a rollout changes whether a message scopes its keys by caller, either the
    * first call or its retry has no caller. The two must still match, or the message would be executed twice. Such
-   * a match may give a caller another's response, so it doesn't last for the extra time of the latest responses.
+   * a match may give a caller another's response, so it may end earlier.
    */
-  #find(id: string, nowMs: number, caller: string | undefined): RememberedResponse | undefined {
+  #find(id: string, nowMs: number, caller: string | undefined, earlierMs: number): RememberedResponse | undefined {
     const callerResponse = this.#responses.get(scopedId(id, caller))
-    if (callerResponse !== undefined && callerResponse.untilMs + this.#extraMs > nowMs) return callerResponse
+    if (callerResponse !== undefined && callerResponse.untilMs > nowMs) return callerResponse
     const sharedResponse = caller === undefined ? this.#latestOfAnyCaller?.get(id) : this.#responses.get(id)
-    return sharedResponse !== undefined && sharedResponse.untilMs > nowMs ? sharedResponse : undefined
+    return sharedResponse !== undefined && sharedResponse.untilMs - earlierMs > nowMs ? sharedResponse : undefined
   }
 
   /** Remembers the response for an idempotency key. Throws if the response's value can't be encoded. */
@@ -188,9 +184,8 @@ export class ResponseCache {
   #append(response: RememberedResponse): void {
     // Deleting first moves the id to the end of the map if an expired response still has that id.
     const key = scopedIdOf(response)
-    this.#remove(key)
+    this.#responses.delete(key)
     this.#responses.set(key, response)
-    this.#liveBytes += response.encoded.byteLength
     if (response.origin?.caller !== undefined) (this.#latestOfAnyCaller ??= new Map()).set(response.id, response)
     this.#recentResponses.push(response)
     this.#recentBytes += response.encoded.byteLength
@@ -199,11 +194,6 @@ export class ResponseCache {
     this.#blockBytes += this.#recentBytes
     this.#recentResponses = []
     this.#recentBytes = 0
-  }
-
-  #remove(key: string): void {
-    this.#liveBytes -= this.#responses.get(key)?.encoded.byteLength ?? 0
-    this.#responses.delete(key)
   }
 
   /** The encoded responses that are not in a block yet, newest first. In a snapshot, `blocks` follow them. */
@@ -240,8 +230,7 @@ export class ResponseCache {
   /** Whether there is no room for another response. */
   isFull(nowMs: number, maxBytes: number): boolean {
     if (this.size < MAX_ANSWERS && this.bytes < maxBytes) return false
-    // Only as many of the latest responses as fit into half of the room are spared.
-    this.expire(nowMs, 0, maxBytes / 2)
+    this.expire(nowMs, 0)
     return this.size >= MAX_ANSWERS || this.bytes >= maxBytes
   }
 
@@ -249,23 +238,16 @@ export class ResponseCache {
    * Removes expired responses. Their encoded bytes are dropped in larger batches, so that successive snapshots differ
    * little.
    */
-  expire(nowMs: number, droppedShare: number = DROPPED_SHARE, maxLatestBytes: number = Infinity): void {
-    // The bytes of the responses that expire by this time can be dropped.
-    let expiredMs = nowMs
+  expire(nowMs: number, droppedShare: number = DROPPED_SHARE): void {
     for (const [key, response] of this.#responses) {
       if (response.untilMs > nowMs) break
-      const isLatest = this.size <= LATEST_COUNT && this.#liveBytes <= maxLatestBytes
-      if (isLatest && response.untilMs + this.#extraMs > nowMs) {
-        expiredMs = response.untilMs - 1
-        break
-      }
-      this.#remove(key)
+      this.#responses.delete(key)
       if (this.#latestOfAnyCaller?.get(response.id) === response) this.#latestOfAnyCaller.delete(response.id)
     }
-    this.#dropExpiredBlocks(expiredMs, droppedShare)
+    this.#dropExpiredBlocks(nowMs, droppedShare)
     const middle = this.#recentResponses[this.#recentResponses.length >> 1]
-    if (middle === undefined || middle.untilMs > expiredMs) return
-    this.#recentResponses = this.#recentResponses.filter(({ untilMs }) => untilMs > expiredMs)
+    if (middle === undefined || middle.untilMs > nowMs) return
+    this.#recentResponses = this.#recentResponses.filter(({ untilMs }) => untilMs > nowMs)
     this.#recentBytes = this.#recentResponses.reduce((sum, { encoded }) => sum + encoded.byteLength, 0)
   }
 
@@ -278,12 +260,43 @@ export class ResponseCache {
     this.#blockBytes = bytes
   }
 
+  // ---- spent keys
+
+  /** Returns what remains of the latest `count` unexpired responses when their process stops, oldest first. */
+  spentKeys(nowMs: number, count: number = Infinity): ReadonlyArray<SpentKey> {
+    return [...this.#responses.values()].slice(-count).flatMap((response) => {
+      const { id, origin, untilMs } = response
+      if (untilMs <= nowMs) return []
+      if (id.startsWith(SPENT_ID_PREFIX)) return { hash: id.slice(SPENT_ID_PREFIX.length), untilMs }
+      const fingerprints = origin?.fingerprint?.split(" ") ?? [undefined]
+      return fingerprints.map((fingerprint) => ({ hash: spentHash(scopedIdOf(response), fingerprint), untilMs }))
+    })
+  }
+
+  /**
+   * Returns a cache that has only the spent keys of the latest responses, for a `permanent` process that starts over. Half of
+   * the room remains for new responses.
+   */
+  spent({ nowMs, wallMs }: ClockReading, rememberMs: number): ResponseCache {
+    return ResponseCache.#fromResponses(
+      this.spentKeys(nowMs).slice(-MAX_ANSWERS / 2).map(({ hash, untilMs }) => {
+        const [id, sinceMs] = [SPENT_ID_PREFIX + hash, Math.floor(wallMs - Math.max(0, nowMs + rememberMs - untilMs))]
+        return { id, origin: undefined, untilMs, encoded: encodeEntries(id, [0, null], sinceMs) }
+      })
+    )
+  }
+
+  hasSpent(hash: string, nowMs: number): boolean {
+    return (this.#responses.get(SPENT_ID_PREFIX + hash)?.untilMs ?? -Infinity) > nowMs
+  }
+
+  // ---- other instances
+
   /** Decodes responses that another node or an earlier instance has encoded. */
   static decode(
     bytes: Uint8Array,
     { nowMs, wallMs }: ClockReading,
-    rememberMs = RESPONSE_RETENTION_MS,
-    extraMs = 0
+    rememberMs = RESPONSE_RETENTION_MS
   ): ResponseCache {
     const decoded: Array<RememberedResponse> = []
     let previousResponse: { readonly at: number; readonly sinceMs: unknown } | undefined
@@ -306,9 +319,7 @@ export class ResponseCache {
       previousResponse = id === ORIGIN_ID ? undefined : { at, sinceMs }
       at = end
     }
-    const isRemembered = ({ untilMs }: RememberedResponse, newerCount: number): boolean =>
-      untilMs + (newerCount < LATEST_COUNT ? extraMs : 0) > nowMs
-    return ResponseCache.#fromResponses(decoded.filter(isRemembered).reverse(), extraMs)
+    return ResponseCache.#fromResponses(decoded.filter(({ untilMs }) => untilMs > nowMs).reverse())
   }
 
   /** Merges the responses of two instances of a process. */
@@ -318,13 +329,12 @@ export class ResponseCache {
     const all = [...theirs.#responses.values(), ...mine.#responses.values()]
     const recentResponses = new Map(all.map((response) => [scopedIdOf(response), response]))
     return ResponseCache.#fromResponses(
-      [...recentResponses.values()].sort((a, b) => a.untilMs - b.untilMs),
-      mine.#extraMs
+      [...recentResponses.values()].sort((a, b) => a.untilMs - b.untilMs)
     )
   }
 
-  static #fromResponses(all: ReadonlyArray<RememberedResponse>, extraMs: number): ResponseCache {
-    const table = new ResponseCache(extraMs)
+  static #fromResponses(all: ReadonlyArray<RememberedResponse>): ResponseCache {
+    const table = new ResponseCache()
     for (const response of all) table.#append(response)
     return table
   }

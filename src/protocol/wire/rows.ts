@@ -20,9 +20,12 @@ const encodeDetails = ({ aliases, claimVersion, groups, metadata }: ClaimDetails
   metadata === undefined ? [claimVersion, groups, aliases] : [claimVersion, groups, aliases, metadata]
 
 const encodeHead = (head: RowHead): unknown => {
-  const { ended, garbage, id, indexed, registrations, setAside, version } = head
+  const { ended, garbage, id, indexed, registrations, setAside, spent, version } = head
   const details = head.details === undefined ? null : encodeDetails(head.details)
   const collections = head.collections.size === 0 ? EMPTY_LIST : [...head.collections]
+  if (spent.length > 0) {
+    return [version, id, registrations, ended, details, setAside, garbage, collections, indexed, spent]
+  }
   return indexed.length === 0
     ? [version, id, registrations, ended, details, setAside, garbage, collections]
     : [version, id, registrations, ended, details, setAside, garbage, collections, indexed]
@@ -50,8 +53,13 @@ const decodeDetails = (u: unknown): ClaimDetails => {
   return { claimVersion: asCount(claimVersion), groups: asTexts(groups), aliases: asTexts(aliases), metadata }
 }
 
+const decodeSpentGeneration = (u: unknown): RowHead["spent"][number] => {
+  const [generation, untilMs] = asArray(u, 2)
+  return [asText(generation), asCount(untilMs)]
+}
+
 const decodeHead = (u: unknown): RowHead => {
-  const [version, id, registrations, ended, details, setAside, garbage, collections, indexed] = asArray(u)
+  const [version, id, registrations, ended, details, setAside, garbage, collections, indexed, spent] = asArray(u)
   return {
     version: asCount(version),
     id: asText(id),
@@ -61,7 +69,8 @@ const decodeHead = (u: unknown): RowHead => {
     setAside: asTexts(setAside),
     garbage: asTexts(garbage),
     collections: decodeGenerations(collections),
-    indexed: indexed === undefined ? NO_HEAD.indexed : asTexts(indexed)
+    indexed: indexed === undefined ? NO_HEAD.indexed : asTexts(indexed),
+    spent: spent === undefined ? NO_HEAD.spent : asArray(spent).map(decodeSpentGeneration)
   }
 }
 

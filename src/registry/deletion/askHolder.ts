@@ -36,6 +36,7 @@ import { registrarOf } from "../registrarOf.ts"
 import type { RegistrationChanges } from "../registrationChanges.ts"
 import type { Deletions } from "./deleteAtHolder.ts"
 import type { DeletionBackend } from "./deletionBackend.ts"
+import type { SpentKeys } from "./spentKeys.ts"
 
 type UnregisterError = NotRegistered | Unavailable
 export type UnregisterOutcome = Exit.Exit<void, UnregisterError>
@@ -88,6 +89,7 @@ interface UnregisteringParts {
   readonly deletions: Deletions
   readonly lookups: Lookups
   readonly changes: RegistrationChanges
+  readonly spentKeys: SpentKeys
 }
 
 /** Unregisters names for this node's program. */
@@ -257,6 +259,7 @@ export class UnregisterClient {
       }
       // The store is checked, since this node's view may be outdated.
       if (yield* backend.hasName(sworm, name)) return RETRY
+      if (!(yield* this.#parts.spentKeys.erase(sworm, name))) return RETRY
       return yield* this.#deleteFailedProcess(sworm, name)
     }
     // Unregistering an alias removes only that alias. The process and its other names stay.

@@ -16,6 +16,7 @@ import type { StopReason } from "../../Process.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { type Claim, type EndReason, union } from "../../protocol/rules/claims.ts"
 import { ADOPTION_ENDED_MARKER, replacementMarkerAtEpoch, toLapseMarker } from "../../protocol/rules/ids.ts"
+import { erasureMarker, spentHashesIn, type SpentKey, spentMarker } from "../../protocol/rules/spentKeys.ts"
 import { countProcess } from "../../util/effect/effectInternals.ts"
 import { isSuccessExit } from "../../util/effect/exits.ts"
 import { notifyRegistrars } from "../notifyRegistrars.ts"
@@ -37,6 +38,8 @@ export interface TombstoneScope {
   readonly isFailure?: boolean | undefined
   /** Whether the claim belongs to an adopted process that another `adopt` is about to replace. */
   readonly isReplaced?: boolean | undefined
+  /** The keys that a process in memory has spent by stopping. */
+  readonly spentKeys?: ReadonlyArray<SpentKey> | undefined
 }
 
 interface Removal {
@@ -112,9 +115,18 @@ export class DeletionSequence {
     this.#begin(process, outcome && Deferred.await(outcome))
     // The claim is read now, because the node may lose its lease, and with it the claim, while the process closes.
     const claimBeforeClose = names.entry(sworm, name)?.claim
+    // The latest response is that of the call which has stopped the process, if that call had a key.
+    const spentKeys = reason === "Ended" && !isStored
+      ? process.image.parts.answers?.spentKeys(process.nowMs(), 1)
+      : undefined
     const finish = (): void => {
       const claim = names.entry(sworm, name)?.claim
-      const tombstone = this.tombstoneOf(sworm, name, reason, { claim: claim ?? claimBeforeClose, isStored, isFailure })
+      const tombstone = this.tombstoneOf(sworm, name, reason, {
+        claim: claim ?? claimBeforeClose,
+        isStored,
+        isFailure,
+        spentKeys
+      })
       const version = this.delete(sworm, name, tombstone, { stopReason, remove: remove && (() => remove(claim)) })
       if (outcome !== undefined) fork(Deferred.complete(outcome, this.#confirm(name, version)))
     }
@@ -176,6 +188,8 @@ export class DeletionSequence {
       ? union(view.lapsed, knownIds)
       : knownIds
     const registrations = [
+      ...ended?.spentKeys?.map(({ hash }) => spentMarker(epoch, hash)) ?? [],
+      ...reason === "Unregistered" && spentHashesIn(view.deletedIds).length > 0 ? [erasureMarker(epoch)] : [],
       ...ended?.isReplaced === true ? [replacementMarkerAtEpoch(epoch)] : [],
       ...onlyClaim?.mode === "adopted" && !appliesOnlyToThisInstance && view.lapsed.length > 0
         ? [ADOPTION_ENDED_MARKER]

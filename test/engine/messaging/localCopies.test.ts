@@ -53,7 +53,7 @@ it("A local call gives the result of a remote call, for 150 generated schemas", 
   ])
   const Shop = Process.make("Shop", { protocol: protocol as [] })
   class Shops extends Sworm.Service<Shops>()("Shops", { processes: [Shop], placement: steer, durable: false }) {}
-  const ShopLayer = Shops.toLayer(Shop, { init: () => Effect.void, handlers: Object.fromEntries(handlers) as {} })
+  const ShopLayer = Shops.toLayer(Shop, { init: () => Effect.void, handlers: Object.fromEntries(handlers) })
   return TestCluster.run(Layer.provide(Shops.layer, ShopLayer), { nodes: ["a", "b"] }, function* (cluster) {
     const resultsOn = (node: string, at: number) =>
       cluster.on(

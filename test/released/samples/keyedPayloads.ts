@@ -107,7 +107,7 @@ const callAll = Effect.fnUntraced(function* (name: string, user: string) {
     }
     const error = yield* Effect.flip(order(key, fields))
     assert.deepEqual(
-      error instanceof Declined ? ["Declined", error.receipt] : [error.code, error.detail],
+      error instanceof Declined ? ["Declined", error.receipt] : [error.code, error.detail.split(". ")[0]],
       [fields.fails === "Declined" ? "Declined" : "Timeout", receipt]
     )
   }

@@ -12,6 +12,7 @@ import { resolveOptions as resolveProcessOptions } from "../../../src/process/de
 import { CHANGE_OUTSIDE_TURN_DELAY_MS } from "../../../src/process/state/processSnapshots.ts"
 import { MAX_PAUSE_MS, MIN_PAUSE_MS } from "../../../src/process/lifecycle/restartBudget.ts"
 import { registerTimeoutMillis } from "../../../src/registry/limits.ts"
+import { DURABLE_RETENTION_MS } from "../../../src/protocol/rules/responseCache.ts"
 import { BACKSTOP_MS, SCAN_INTERVAL_MS as DUE_NAMES_MS } from "../../../src/durable/names/dueNames.ts"
 import { RETRY_MAX_MS as FAILOVER_RETRY_MS } from "../../../src/supervisor/takeover.ts"
 import { FAIR } from "../../../src/testing/simulation/World.ts"
@@ -77,7 +78,8 @@ export const closeMsOf = ({ options: { shutdownTimeout } }: Program): number =>
 export const maxRestartsOf = ({ options }: Program): number => (options.restartLimit ?? defaults.restartLimit).max
 /** Each pause after too many crashes is twice as long as the previous one, up to a limit. */
 export const pauseMsAfter = (earlierPauses: number): number => Math.min(MAX_PAUSE_MS, MIN_PAUSE_MS * 2 ** earlierPauses)
-export const keysMsOf = ({ options }: Program): number => options.rememberKeys ?? defaults.rememberKeysMs
+export const keysMsOf = ({ durable, options }: Program): number =>
+  options.rememberKeys ?? (durable ? DURABLE_RETENTION_MS : defaults.rememberKeysMs)
 
 // ---- the work of Sworm itself
 

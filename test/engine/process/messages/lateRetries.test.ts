@@ -1,73 +1,46 @@
-// By default, a durable process remembers its latest 1,000 idempotency keys for a day.
+// By default, a durable process remembers each idempotency key for a day.
 import { expect, it } from "@effect/vitest"
-import { type Duration, Effect, Layer, Ref, Schema } from "effect"
-import { Rpc } from "effect/rpc"
-import { Process, Sworm } from "@sworm/sworm"
-import { TestCluster } from "@sworm/sworm/testing"
-import { RESPONSE_RETENTION_MS, ResponseCache } from "../../../../src/protocol/rules/responseCache.ts"
+import { type Duration, Effect } from "effect"
+import { type Cluster, TestCluster } from "@sworm/sworm/testing"
+import { ResponseCache } from "../../../../src/protocol/rules/responseCache.ts"
+import { makeTills } from "./tills.ts"
 
-const Meter = Rpc.make("Meter", {
-  payload: { seq: Schema.Int },
-  success: Schema.Int,
-  primaryKey: ({ seq }) => `${seq}`
-})
+/** Lets time pass while no node runs, which takes no simulated work. */
+const restartAfter = (cluster: Cluster<never>, pause: Duration.Input): Effect.Effect<void> =>
+  Effect.all([cluster.stop("a"), cluster.advance(pause), cluster.add("a")], { discard: true })
 
-it.each<[string, boolean, Duration.Input | undefined, Duration.Input, number]>([
-  ["is not executed by a durable process after 11 minutes", true, undefined, "11 minutes", 1],
-  ["is executed if the type has its own period", true, "10 minutes", "11 minutes", 2],
-  ["is executed by a process in memory", false, undefined, "11 minutes", 2]
-])("A late retry %s", (_, durable, rememberKeys, pause, executions) => {
-  const Charger = Process.make("Charger", { state: Schema.Int, protocol: [Meter], rememberKeys })
-  class Chargers extends Sworm.Service<Chargers>()("Chargers", { processes: [Charger], durable }) {}
-  const ChargerLayer = Chargers.toLayer(Charger, {
-    init: () => Effect.succeed(0),
-    handlers: { Meter: (_, { state }) => Ref.updateAndGet(state, (count) => count + 1) }
-  })
-  return TestCluster.run(Layer.provide(Chargers.layer, ChargerLayer), { nodes: ["a"] }, function* (cluster) {
-    const meter = cluster.client(Chargers).ensure(Charger, "one", {}).Meter({ seq: 1 })
-    yield* Effect.andThen(meter, cluster.advance(pause))
-    expect(yield* meter).toBe(executions)
+it.each<[string, boolean, Duration.Input | undefined, string]>([
+  ["is not executed by a durable process", true, undefined, "receipt 1"],
+  ["is executed if the type has its own period", true, "10 minutes", "receipt 2"],
+  ["is executed by a process in memory", false, undefined, "receipt 2"]
+])("A retry after 11 minutes %s", (_, durable, rememberKeys, receipt) => {
+  const { Live, Till, Tills } = makeTills({ durable, rememberKeys })
+  return TestCluster.run(Live, { nodes: ["a"] }, function* (cluster) {
+    const pay = cluster.client(Tills).ensure(Till, "one", {}).Pay({ key: "1" })
+    yield* Effect.andThen(pay, cluster.advance("11 minutes"))
+    expect(yield* pay).toBe(receipt)
   })
 })
 
-const DAY_MS = 24 * 3_600_000
-const EXTRA_MS = DAY_MS - RESPONSE_RETENTION_MS
-const at = (nowMs: number) => ({ nowMs, wallMs: nowMs })
-
-/** Returns a cache that has got one response per second. */
-const cacheOf = (count: number, value: unknown = null): ResponseCache => {
-  const cache = new ResponseCache(EXTRA_MS)
-  for (let key = 0; key < count; key++) cache.add(`Meter\n${key}`, [0, value], at(key * 1000))
-  return cache
-}
-const keysOf = (cache: ResponseCache, nowMs: number): ReadonlyArray<number> =>
-  Array.from({ length: 5000 }, (_, key) => key).filter((key) => cache.get(`Meter\n${key}`, nowMs) !== undefined)
-
-it.each([[DAY_MS / 2, 4000], [DAY_MS + 4_500_000, 4501], [DAY_MS + 5_000_000, 5000]])(
-  "After %i ms, the keys from %i on remain of 5,000, also after a wake",
-  (nowMs, firstKey) => {
-    const cache = cacheOf(5000)
-    const woken = ResponseCache.decode(cache.encode(), at(nowMs), RESPONSE_RETENTION_MS, EXTRA_MS)
-    cache.expire(nowMs)
-    const rewoken = ResponseCache.decode(cache.encode(), at(nowMs), RESPONSE_RETENTION_MS, EXTRA_MS)
-    const expected = Array.from({ length: 5000 - firstKey }, (_, index) => firstKey + index)
-    for (const one of [cache, woken, rewoken]) expect(keysOf(one, nowMs)).toEqual(expected)
-  }
-)
-
-it("The stored responses don't grow beyond the latest ones", () => {
-  expect(cacheOf(20_000).bytes).toBeLessThan(2 * cacheOf(1000).bytes)
+it.each([
+  ["small responses", 1200, 0],
+  ["responses that overflow into the store", 40, 100_000]
+])("Every key of a burst with %s lasts a day", (_, count, length) => {
+  const { Live, Till, Tills, counts } = makeTills({ durable: true })
+  return TestCluster.run(Live, { nodes: ["a"], timeLimit: "2 days" }, function* (cluster) {
+    const till = cluster.client(Tills).ensure(Till, "one", {})
+    const pay = (key: number) => till.Pay({ key: `${key}`, length })
+    yield* Effect.forEach(Array(count).keys(), pay, { concurrency: 100 })
+    const retry = Effect.forEach([0, count / 2, count - 1], pay)
+    yield* Effect.andThen(restartAfter(cluster, "1439 minutes"), retry)
+    expect(counts.payments).toBe(count)
+    yield* Effect.andThen(restartAfter(cluster, "2 minutes"), retry)
+    expect(counts.payments).toBe(count + 3)
+  })
 })
 
-it("A response without a caller matches a caller only for the ordinary period", () => {
-  const found = [RESPONSE_RETENTION_MS - 1, RESPONSE_RETENTION_MS].map((nowMs) =>
-    cacheOf(1).get("Meter\n0", nowMs, "bob")
-  )
-  expect(found).toEqual([[0, null], undefined])
-})
-
-it("Large old responses make room for new ones", () => {
-  const cache = cacheOf(100, "x".repeat(10_000))
-  expect(cache.isFull(DAY_MS / 2, 500_000)).toBe(false)
-  expect(keysOf(cache, DAY_MS / 2)).toEqual(Array.from({ length: 24 }, (_, index) => 76 + index))
+it("A response without a caller matches a caller only for a shorter period", () => {
+  const cache = new ResponseCache()
+  cache.add("Pay\n1", [0, null], { nowMs: 0, wallMs: 0 }, 1000)
+  expect([99, 100].map((nowMs) => cache.get("Pay\n1", nowMs, "bob", 900))).toEqual([[0, null], undefined])
 })
