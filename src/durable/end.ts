@@ -26,7 +26,11 @@ export interface StoredEndParts {
 const detailOf = ({ detail }: StoreRequestFailure): string => detail
 
 export const storedEnd = ({ core, core: { parts }, durable, lives, rows, rowWriter }: StoredEndParts): StoredEnd => ({
-  delete: (sworm, name, claim, isForced) => lives.end({ sworm, name }, claim, isForced),
+  delete: (sworm, name, claim, isForced) => {
+    const end = () => lives.end({ sworm, name }, claim, isForced)
+    // A process that doesn't run here may run on a node that only counts as dead.
+    return parts.processes.get(sworm, name) === undefined ? core.quorum.readLeases.afterExpiry(end) : end()
+  },
   expire: (process, leaseMs, isDue) =>
     parts.nowMs() - process.snapshots!.row!.otherChangedMs < leaseMs ? undefined : rowWriter.end(process, false, isDue),
   postponeExpiry: (sworm, name, claim) =>

@@ -82,8 +82,13 @@ export class Followers {
           if (!this.hasAnyFollower) process.onLastReaderLeft()
         }))
     })
-    const check = process.snapshots?.awaitServerCheck()
-    const checked = check === undefined ? frames : Stream.unwrap(Effect.as(check, frames))
+    const afterCheck = (): typeof frames => {
+      const check = process.status === "closed" ? undefined : process.snapshots?.checkRead()
+      return check === undefined
+        ? frames
+        : Stream.unwrap(Effect.map(check, (isConfirmed) => isConfirmed ? frames : afterCheck()))
+    }
+    const checked = afterCheck()
     envelope.answer(
       Exit.succeed(view.middleware === undefined ? checked : protectView(process, envelope, view, checked))
     )

@@ -27,6 +27,7 @@ import type { LateBound } from "../../util/lateBound.ts"
 import type { DurableNames } from "../names/durableNames.ts"
 import type { Lives } from "../names/lives.ts"
 import { isInUse } from "../sends/rules.ts"
+import { InstanceChecks } from "../store/instanceChecks.ts"
 import type { RowStore } from "../store/rowStore.ts"
 import type { RecordWriter } from "./recordWriter.ts"
 import { logPartsOfStore } from "./rowItems.ts"
@@ -72,9 +73,11 @@ export class RowCommitter implements Committer<LocalProcess>, ProcessStore<Local
   readonly logParts: LogParts
   readonly hasDetailsInRows: boolean
   readonly #parts: CommitterParts
+  readonly #instanceChecks: InstanceChecks
 
   constructor(parts: CommitterParts) {
     this.#parts = parts
+    this.#instanceChecks = new InstanceChecks(parts.core, parts.rows)
     this.logParts = logPartsOfStore(parts.rows)
     this.hasDetailsInRows = parts.core.parts.authority === undefined
   }
@@ -185,8 +188,18 @@ export class RowCommitter implements Committer<LocalProcess>, ProcessStore<Local
     return this.#parts.rows.servers.isCurrent(process)
   }
 
-  awaitServerCheck(): Effect.Effect<void> | undefined {
-    return this.#parts.rows.servers.awaitCheck()
+  get leaseTerm(): number | undefined {
+    return this.#parts.core.quorum.readLeases.term
+  }
+
+  isInDoubt(process: LocalProcess): boolean {
+    return this.#instanceChecks.isInDoubt(process)
+  }
+
+  checkResponse(process: LocalProcess): Effect.Effect<boolean> | undefined {
+    const serverCheck = this.#parts.rows.servers.awaitCheck()
+    const confirmation = this.#instanceChecks.confirm(process)
+    return serverCheck === undefined ? confirmation : Effect.andThen(serverCheck, confirmation ?? Exit.succeed(true))
   }
 
   writeDeletion(process: LocalProcess, spendsKeys: boolean): CommitStep {

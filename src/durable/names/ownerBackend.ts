@@ -30,14 +30,14 @@ export const isMember = ({ parts: { members } }: Core, section: SectionId): bool
  * On gossip, an owner that counts as dead may run behind a network partition. Its epoch is therefore not exceeded before the
  * row has decided which side gets the process (`restore/contestedRows.ts`).
  */
-const onGossip: OwnerBackend = {
+const onGossip = ({ quorum }: Core): OwnerBackend => ({
   term: () => 0,
-  hasEnded: () => Exit.succeed(true),
+  hasEnded: () => quorum.readLeases.afterExpiry(() => Exit.succeed(true)),
   isAnnounced: () => Exit.succeed(false),
   awaitOwnWrites: () => Exit.void,
   epochOfReplaced: () => 0,
   owningByRecord: (_sworm, _name, _mayWait, begin) => begin()
-}
+})
 
 const onStrictBackend = ({ parts: { sections } }: Core, authority: Authority): OwnerBackend => ({
   term: () => authority.holds() && sections.synced ? authority.term : `this node has no lease in ${authority.store}`,
@@ -54,4 +54,4 @@ const onStrictBackend = ({ parts: { sections } }: Core, authority: Authority): O
 })
 
 export const ownerBackendOf = (core: Core): OwnerBackend =>
-  core.parts.authority === undefined ? onGossip : onStrictBackend(core, core.parts.authority)
+  core.parts.authority === undefined ? onGossip(core) : onStrictBackend(core, core.parts.authority)

@@ -103,7 +103,15 @@ export class RowRestorer implements Restorer {
     })
   }
 
+  /** The row of a dead node's process is read once that node can no longer respond without asking the store. */
   find(request: RestoreRequest): Effect.Effect<Recovery> {
+    const { parts: { members }, quorum } = this.#parts.core
+    return request.slot.view.claims.some(({ section }) => members.isGone(section))
+      ? quorum.readLeases.afterExpiry(() => this.#findInRow(request))
+      : this.#findInRow(request)
+  }
+
+  #findInRow(request: RestoreRequest): Effect.Effect<Recovery> {
     const { slot } = request
     const { core, rows } = this.#parts
     const recovery = Effect.flatMap(this.#load(request), (row): Effect.Effect<Recovery, StoreRequestFailure> => {

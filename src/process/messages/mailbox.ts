@@ -94,11 +94,11 @@ export class Mailbox {
     this.processQueued()
   }
 
-  /** Lets a read continue after `check`, unless it is removed meanwhile. */
-  holdRead(read: Envelope, check: Effect.Effect<void>): void {
+  /** Routes a read again after `check`, unless it is removed meanwhile. */
+  holdRead(read: Envelope, check: Effect.Effect<boolean>): void {
     ;(this.#heldReads ??= new Set()).add(read)
-    this.#process.owner.fork?.(Effect.map(Effect.andThen(Effect.yieldNow, check), () => {
-      if (this.#heldReads?.delete(read) === true) route(this.#process, read, true)
+    this.#process.owner.fork?.(Effect.map(Effect.andThen(Effect.yieldNow, check), (isConfirmed) => {
+      if (this.#heldReads?.delete(read) === true) route(this.#process, read, isConfirmed)
     }))
   }
 
@@ -219,7 +219,7 @@ export const admit = (process: QueueingProcess, envelope: Envelope): void => {
   route(process, envelope, false)
 }
 
-const route = (process: QueueingProcess, envelope: Envelope, isServerChecked: boolean): void => {
+const route = (process: QueueingProcess, envelope: Envelope, isChecked: boolean): void => {
   const { message } = envelope
   if (!process.mayHandle(envelope)) {
     // A view and a reentrant call bypass the mailbox, so they can't wait there.
@@ -233,7 +233,7 @@ const route = (process: QueueingProcess, envelope: Envelope, isServerChecked: bo
   if (batchingProcess === process && process.isMovable) return process.mailbox.add(envelope)
   if (isRead(envelope)) {
     const isServing = status === "running" && !process.isStopDue
-    const check = isServerChecked || status === "closed" ? undefined : process.snapshots?.awaitServerCheck()
+    const check = isChecked || status === "closed" ? undefined : process.snapshots?.checkRead()
     if (check !== undefined) return process.mailbox.holdRead(envelope, check)
     if (isServing && (handlers.mayRead || isCycle(process, envelope))) return handlers.read(envelope)
   }

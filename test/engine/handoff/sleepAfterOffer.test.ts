@@ -56,20 +56,21 @@ describe.each([true, false])(
       expect(eventsOnTarget).toEqual(["init", "stop"])
       expect(await increment()).toBe(3)
     })
-
-    it("stays asleep if the move request arrives late, and wakes with its state", async () => {
-      const { cluster, eventsOnTarget, increment } = await start(isStrict, Effect.void)
-      const { network } = cluster.world
-      network.change({ delay: { minMs: DELAY_MS, maxMs: DELAY_MS }, reordering: 1 })
-      await cluster.ended(cluster.moving(NAME, "b", "a"))
-      network.change(FAIR)
-      await increment()
-      await cluster.until("it sleeps", () => cluster.running("a").length === 0)
-      expect(eventsOnTarget).toEqual([])
-      await cluster.until("the offer has arrived", () => eventsOnTarget.length > 0)
-      await cluster.until("the target has closed its instance", () => eventsOnTarget.includes("stop"), 2 * HANDOFF_MS)
-      await cluster.always("it sleeps", () => cluster.running().length === 0, DELAY_MS)
-      expect(await increment()).toBe(3)
-    })
   }
 )
+
+// On gossip, the roll calls of a durable sworm make the target discard a request that arrives so late.
+it("a process that has fallen asleep stays asleep if its move request arrives late, and wakes with its state", async () => {
+  const { cluster, eventsOnTarget, increment } = await start(true, Effect.void)
+  const { network } = cluster.world
+  network.change({ delay: { minMs: DELAY_MS, maxMs: DELAY_MS }, reordering: 1 })
+  await cluster.ended(cluster.moving(NAME, "b", "a"))
+  network.change(FAIR)
+  await increment()
+  await cluster.until("it sleeps", () => cluster.running("a").length === 0)
+  expect(eventsOnTarget).toEqual([])
+  await cluster.until("the offer has arrived", () => eventsOnTarget.length > 0)
+  await cluster.until("the target has closed its instance", () => eventsOnTarget.includes("stop"), 2 * HANDOFF_MS)
+  await cluster.always("it sleeps", () => cluster.running().length === 0, DELAY_MS)
+  expect(await increment()).toBe(3)
+})

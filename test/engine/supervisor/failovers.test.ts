@@ -86,6 +86,7 @@ it("more stored processes than may read concurrently all restart, except those t
   cluster.world.stores.change({ delay: { minMs: 200, maxMs: 200 } })
   cluster.world.crash("a")
   await cluster.until("the first failovers read", () => reading.size > 0)
+  await cluster.pass(100)
   const [deleted, ...queued] = names.filter((name) => !reading.has(name))
   expect(queued.length).toBeGreaterThan(0)
   expect(queued.length).toBeLessThan(names.length / 2)

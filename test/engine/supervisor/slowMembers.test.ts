@@ -51,7 +51,8 @@ describe("a failover on gossip", { timeout: TIMEOUT_MS }, () => {
   })
 
   it.each([
-    { database: true, minMs: 0, maxMs: 600 },
+    // A durable process waits only for the read lease of its node.
+    { database: true, minMs: 700, maxMs: 1300 },
     { database: false, minMs: 3000, maxMs: 3600 }
   ])("takes $minMs to $maxMs ms while a member stalls (durable: $database)", ({ database, maxMs, minMs }) => {
     const lists = makeLists(database ? { durable: true } : { snapshot: "none" })

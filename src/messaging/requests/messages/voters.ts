@@ -19,14 +19,24 @@ export interface RollCall {
   readonly sworms: ReadonlyArray<{ readonly sworm: string; readonly stamp: number }>
 }
 
+/** The responder's promise to take no durable process over from the sender (`node/placement/readLeases.ts`). */
+export interface ReadLease {
+  readonly forMs: number
+  /** The current version of the responder's section. */
+  readonly version: number
+}
+
 export interface RollCallReply {
   readonly responder: SectionId
+  readonly port: PortDescription | undefined
+  readonly lease: ReadLease | undefined
   /** There is one entry for each sworm of the request. It has no report if the report would tell nothing new. */
   readonly sworms: ReadonlyArray<{ readonly isHost: boolean; readonly report: VoterReport | undefined }>
 }
 
 const ballot = fields({ round: count, proposer: section })
 const voters = list(section)
+const port = maybe(fields({ isOnLoopback: flag, text: maybe(text) }))
 
 export const report: WireFormat<VoterReport> = fields({
   list: fields({ version: count, voters, promised: maybe(ballot), proposal: maybe(fields({ ballot, voters })) }),
@@ -35,11 +45,13 @@ export const report: WireFormat<VoterReport> = fields({
 }) as WireFormat<VoterReport>
 
 export const rollCall: WireFormat<RollCall> = fields({
-  port: maybe(fields({ isOnLoopback: flag, text: maybe(text) })),
+  port,
   sworms: list(fields({ sworm: text, stamp: count }))
 })
 
 export const rollCallReply: WireFormat<RollCallReply> = fields({
   responder: section,
+  port,
+  lease: maybe(fields({ forMs: count, version: count })),
   sworms: list(fields({ isHost: flag, report: maybe(report) }))
 })

@@ -17,7 +17,7 @@ const events = {
 type Event = keyof typeof events
 
 const after = (...history: ReadonlyArray<Event>): RowCursor => {
-  const cursor = new RowCursor()
+  const cursor = new RowCursor(0)
   for (const event of history) events[event](cursor)
   return cursor
 }
@@ -53,7 +53,7 @@ describe("a row cursor", () => {
   })
 
   it("that has arrived by a move knows the source's commits, but has to read the row", () => {
-    const cursor = new RowCursor()
+    const cursor = new RowCursor(0)
     cursor.arrive(after("read").moved)
     assert.deepStrictEqual([cursor.status, cursor.base, cursor.version, cursor.includes(head)], [
       "unread",

@@ -35,6 +35,7 @@ describe("the minority side of a partition, with many processes,", () => {
         stopWithinMs: 1000,
         hosts: { of: () => hosts },
         requests: { answer: () => {} },
+        changed: { listen: () => {} },
         members: { everyone: () => [], self: () => ({ synced: true }), view: () => ({ present: [] }) },
         processes: {
           sworms: () => [hosted],

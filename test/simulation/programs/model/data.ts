@@ -33,9 +33,11 @@ const isWronglyKept = (change: Step, { fates }: Facts): boolean =>
 
 const STALE_INSTANCE: Allowance<Step> = {
   id: "cut-off instance",
-  says: "An instance that is cut off or stalled can show an earlier stored state.",
-  applies: (read, { faults }) =>
-    faults.isSplit(read.target, read) || faults.onProcess(read.target, read, ["stall"]).length > 0
+  says: "An instance that is cut off or stalled can show an earlier state to its followers and to its own code, " +
+    "and in memory also to a read.",
+  applies: (read, { faults, program }) =>
+    !(program.durable && is(read, "read")) &&
+    (faults.isSplit(read.target, read) || faults.onProcess(read.target, read, ["stall"]).length > 0)
 }
 
 const UNREACHABLE_PROCESS: Allowance<Step> = {
