@@ -59,7 +59,8 @@ const withEncodedValues = ({ type, ...receiver }: HostedReceiver): HostedReceive
       error: encodedCodec(message.error)
     }]
   ))
-  return { ...receiver, nameOf: String, keyOf: String, type: { ...type, args: encodedCodec(type.args), messages } }
+  const encodedType = { ...type, args: encodedCodec(type.args), messages }
+  return { ...receiver, nameOf: String, keyOf: String, type: encodedType, isForwarded: true }
 }
 
 const decode = ({ type }: HostedReceiver, stored: ForwardedMessage): ReturnType<Forwarding["decode"]> => {

@@ -3,9 +3,8 @@
  * receipt is stored with the next change of the process, so it costs no write of its own. That is safe because a
  * redelivery after a crash has no effect.
  */
-import { Effect, Exit, Fiber, Ref } from "effect"
+import { Effect, Exit, Fiber } from "effect"
 import type { DoneQuery, Pin, Return } from "../../messaging/calls/storedSendMessages.ts"
-import { arePackedStatesEqual } from "../../process/image/packedState.ts"
 import { decodeSpan } from "../../process/load/tracing.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { withIndexCheck } from "../../process/state/indexKeyCheck.ts"
@@ -15,7 +14,8 @@ import * as Rules from "./rules.ts"
 import { CallError } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
 import { isTestClock } from "../../util/time/clocks.ts"
-import { decodeReturned, toBytes } from "./payloads.ts"
+import { decodeReturned } from "./payloads.ts"
+import { type RefundVerdict, watchForRefund } from "./refunds.ts"
 import { TurnSteps } from "./turnSteps.ts"
 
 /**
@@ -29,6 +29,8 @@ export interface OwnSend {
   isTried: boolean
   mayHaveArrived: boolean
 }
+
+type OnRefund = (send: Rules.StoredSend, verdict: RefundVerdict) => void
 
 type UnnumberedSend = Omit<Rules.StoredSend, keyof Rules.SendId>
 
@@ -268,13 +270,12 @@ export class Outbox {
 
   /**
    * Runs the `returned` handler, and removes the send in the same turn. Returns `undefined` on success, or else the
-   * reason for the failure. `onRefund` is passed for a process that is being deleted. It is called if `returned` has
-   * changed the state (a refund), because the deletion will discard that change.
+   * reason for the failure. `onRefund` is passed for a process that is being deleted.
    */
   takeBack(
     turn: Turn,
     { copy: instanceId, refusal, ...id }: Return,
-    onRefund: ((send: Rules.StoredSend) => void) | undefined
+    onRefund: OnRefund | undefined
   ): Effect.Effect<string | undefined> {
     const { process } = this
     const send = process.image.parts.ledger?.pending.find((other) => Rules.isSameSend(other, id))
@@ -295,10 +296,10 @@ export class Outbox {
     turn: Turn,
     send: Rules.StoredSend,
     returned: () => Effect.Effect<unknown, unknown>,
-    onRefund: ((send: Rules.StoredSend) => void) | undefined
+    onRefund: OnRefund | undefined
   ): Effect.Effect<string | undefined> {
     const { process } = this
-    const stateBefore = onRefund === undefined ? undefined : stateBytesOf(process)
+    const verdict = onRefund && watchForRefund(process)
     this.#returningTurns.add(turn)
     return new TurnSteps(process, turn).run(() => {
       process.image.changeLedger((ledger) => Rules.withoutReturned(ledger, send))
@@ -307,16 +308,10 @@ export class Outbox {
       return span === undefined ? handled : Effect.withParentSpan(handled, span)
     }, (exit) => {
       if (exit._tag === "Failure") return `it has come back, and returned has died: ${describe(exit)}`
-      if (stateBefore !== undefined && !arePackedStatesEqual(stateBefore, stateBytesOf(process))) onRefund!(send)
+      onRefund?.(send, verdict!())
       return undefined
     })
   }
-}
-
-/** Encodes the process's state for a later comparison, since a handler may change the state in place. */
-const stateBytesOf = ({ state, type }: LocalProcess): Uint8Array => {
-  const bytes = toBytes(type.state, Ref.getUnsafe(state))
-  return bytes._tag === "Success" ? bytes.value : new Uint8Array()
 }
 
 /** Returns the error for a turn whose sends alone exceed the limits, so that no retry can succeed. */

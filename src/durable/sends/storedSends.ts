@@ -30,7 +30,7 @@ import type { Hosted } from "../../model/hosted/hostedSworm.ts"
 import { encodeSpan } from "../../process/load/tracing.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { type Envelope, rejectedCall } from "../../process/messages/envelope.ts"
-import type { SendArguments, SendsOwner } from "../../process/owner.ts"
+import type { SendArguments, SendsOwner, Settlement } from "../../process/owner.ts"
 import { CurrentWriter } from "../../process/state/processImage.ts"
 import { mayCommitLedger } from "../../process/state/processSnapshots.ts"
 import { RETRY_MS } from "../../process/state/storage.ts"
@@ -46,6 +46,7 @@ import { HasSendsFlags } from "./hasSendsFlags.ts"
 import { Outbox, settlesSends } from "./outbox.ts"
 import { encodeSend, invalidSend } from "./payloads.ts"
 import { receive, repeatedReceipt } from "./receiving.ts"
+import { describeCancellation, describeDiscarded, type RefundVerdict } from "./refunds.ts"
 import { whyCannotUseSends, whyFeaturesAreRefused, whySendsAreRefused } from "./requirements.ts"
 import { isOnOtherServer } from "./sameServer.ts"
 import { SenderCleanup } from "./senderCleanup.ts"
@@ -109,10 +110,9 @@ class SendState {
   unregisterAttemptCount = 0
   /** When the last attempt to unregister the process ended. Another attempt may follow within `UNREGISTER_WAIT_MS`. */
   lastUnregisterMs = -Infinity
-  /**
-   * The refunds: returned sends whose `returned` handler has changed the state since the deletion of the process began.
-   */
+  /** The refunds that the pending deletion will discard (`refunds.ts`). */
   refunds: { readonly first: Rules.StoredSend; readonly count: number } | undefined
+  #isUnregisterCancelled = false
 
   constructor(process: LocalProcess, router: SendRouter, series: string) {
     this.outbox = new Outbox(process, series)
@@ -121,8 +121,28 @@ class SendState {
   }
 
   get isEnding(): boolean {
-    const { process } = this.outbox
-    return process.isDraining || process.nowMs() < this.lastUnregisterMs + UNREGISTER_WAIT_MS
+    return this.outbox.process.isDraining || this.#mayBeUnregistered
+  }
+
+  get #mayBeUnregistered(): boolean {
+    return this.unregisterAttemptCount > 0 || this.outbox.process.nowMs() < this.lastUnregisterMs + UNREGISTER_WAIT_MS
+  }
+
+  /** Whether a refund has cancelled an `unregister`, whose running or next attempt has yet to report that. */
+  get isUnregisterCancelled(): boolean {
+    return this.#isUnregisterCancelled &&= this.#mayBeUnregistered
+  }
+
+  cancelUnregister(): void {
+    this.#isUnregisterCancelled = this.#mayBeUnregistered
+  }
+
+  /** Ends an attempt to unregister the process. Once a cancellation has been reported, no further attempt follows. */
+  endUnregisterAttempt(): void {
+    const isLast = this.isUnregisterCancelled && this.unregisterAttemptCount === 1
+    this.unregisterAttemptCount--
+    this.lastUnregisterMs = isLast ? -Infinity : this.outbox.process.nowMs()
+    if (isLast) this.#isUnregisterCancelled = false
   }
 
   /** For each pending send, what its receiver is waiting for. */
@@ -276,7 +296,10 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     const sendState = this.#sendStateOf(process)
     return Effect.suspend(() => {
       if (message === PinAlias) return Exit.succeed(sendState.outbox.pin(payload as Pin))
-      const onRefund = (send: Rules.StoredSend): void => this.#recordRefund(sendState, send)
+      const onRefund = (send: Rules.StoredSend, verdict: RefundVerdict): void => {
+        if (verdict === "cancels") this.#cancelDeletion(sendState, send)
+        if (verdict === "discarded") this.#recordRefund(sendState, send)
+      }
       return sendState.outbox.takeBack(turn!, payload as Return, sendState.isEnding ? onRefund : undefined)
     })
   }
@@ -420,42 +443,55 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     return true
   }
 
-  settle(process: LocalProcess): Effect.Effect<boolean> | undefined {
-    if (!this.isBound(process)) return void this.#reportRefunds(this.#sendStates.get(process))
+  settle(process: LocalProcess): Effect.Effect<Settlement> | undefined {
+    const existing = this.#sendStates.get(process)
+    if (!this.isBound(process) && existing?.isUnregisterCancelled !== true) return void this.#reportRefunds(existing)
     const sendState = this.#sendStateOf(process)
     return Effect.suspend(() => {
       if (!sendState.isEnding) sendState.refunds = undefined
+      // A cancellation lapses here if no attempt has followed it in time.
+      const wasCancelled = sendState.isUnregisterCancelled
       sendState.unregisterAttemptCount++
-      process.selfDeletion.drain(true)
+      if (!wasCancelled) process.selfDeletion.drain(true)
       this.#beginPeriodicChecks(process)
       const resume = Effect.sync(() => {
-        sendState.lastUnregisterMs = process.nowMs()
-        if (--sendState.unregisterAttemptCount === 0 && !process.image.isStopping) process.selfDeletion.drain(false)
+        sendState.endUnregisterAttempt()
+        if (sendState.unregisterAttemptCount === 0 && !process.selfDeletion.hasStop) process.selfDeletion.drain(false)
       })
-      return Effect.map(Effect.ensuring(this.#checkUntilSendsAreDone(process), resume), () => !this.isBound(process))
+      // The caller learns of a refund once a read would show it.
+      const settlement = (): Effect.Effect<Settlement> =>
+        sendState.isUnregisterCancelled
+          ? Effect.as(
+            Effect.timeoutOption(process.snapshots!.awaitWrites() ?? Exit.void, UNREGISTER_WAIT_MS),
+            "refunded"
+          )
+          : Exit.succeed(!this.isBound(process))
+      return Effect.ensuring(Effect.flatMap(this.#checkUntilSendsAreDone(process), settlement), resume)
     })
   }
 
+  #cancelDeletion(sendState: SendState, send: Rules.StoredSend): void {
+    const { process } = sendState.outbox
+    sendState.refunds = undefined
+    sendState.cancelUnregister()
+    process.selfDeletion.cancel()
+    process.warn(describeCancellation(process, send), `refund ${process.sworm}`)
+  }
+
   /**
-   * Records a refund: a state change by the `returned` handler that the deletion of the process will discard. A `stop`
-   * is final, so the loss is reported before the turn is stored. An `unregister` may still fail, so its report waits.
+   * Records a refund that the deletion of the process will discard. After a `stop`, it is reported before the turn is
+   * stored. An `unregister` may still fail, so its report waits.
    */
   #recordRefund(sendState: SendState, send: Rules.StoredSend): void {
     sendState.refunds = { first: sendState.refunds?.first ?? send, count: (sendState.refunds?.count ?? 0) + 1 }
     if (sendState.outbox.process.image.isStopping) this.#reportRefunds(sendState)
   }
 
-  /**
-   * Reports the refunds (state changes by the `returned` handler) that are discarded, once the deletion of the process
-   * is certain.
-   */
+  /** Reports the refunds that are discarded, once the deletion of the process is certain. */
   #reportRefunds(sendState: SendState | undefined): void {
     if (sendState?.refunds === undefined || !sendState.isEnding) return
-    const { count, first: { name, sworm, tag } } = sendState.refunds
+    const detail = describeDiscarded(sendState.refunds.first, sendState.refunds.count)
     sendState.refunds = undefined
-    const detail =
-      `"${tag}" to "${name}" of "${sworm}"${count === 1 ? "" : ` and ${count - 1} more`} came back while ` +
-      "it was ending, and the changes of returned are deleted with its state. Let returned pass them on if isEnding is set"
     this.#parts.core.reports.emit({ _tag: "SendsDropped", ref: sendState.outbox.process.ref, detail })
   }
 
@@ -467,7 +503,9 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     const untilMs = process.nowMs() + UNREGISTER_WAIT_MS
     let checkCount = 0
     return Effect.whileLoop({
-      while: () => this.#nextCheckMs.has(process) && process.nowMs() < untilMs,
+      while: () =>
+        this.#nextCheckMs.has(process) && process.nowMs() < untilMs &&
+        !this.#sendStateOf(process).isUnregisterCancelled,
       body: () =>
         this.#parts.durable.isPrivate && checkCount++ < MAX_INSTANT_CHECKS
           ? Effect.yieldNow

@@ -14,7 +14,7 @@ import { type CommitOutcome, RETRY_MS, STORED, SUPERSEDED } from "../state/stora
 
 interface EndingProcess<P> extends ProcessBase {
   readonly owner: Pick<OwnerOf<P>, "awaitEnd" | "droppedState" | "ended" | "sends">
-  readonly code: { stopRun(): Effect.Effect<void> }
+  readonly code: { readonly hasRun: boolean; startRun(): void; stopRun(): Effect.Effect<void> }
   readonly lifecycle: ProcessBase["lifecycle"] & { startOver(): void }
 }
 
@@ -23,6 +23,8 @@ export class SelfDeletion<P extends EndingProcess<P>> {
   readonly #process: P
   #isDraining = false
   #awaitsShutdown = false
+  /** Whether the process resumes once a commit has withdrawn its `stop`. */
+  #isCancelled = false
   /**
    * The fiber that stores the deletion of the process after a `stop`. Its result says whether the store has accepted
    * the deletion.
@@ -105,6 +107,27 @@ export class SelfDeletion<P extends EndingProcess<P>> {
     process.image.markStopping()
     process.snapshots?.schedule(0)
     return true
+  }
+
+  /** Withdraws a delayed `stop`, as a change of the running turn. */
+  cancel(): void {
+    if (!this.#process.image.isStopping) return
+    this.#process.image.setTimerState({ isStopping: false })
+    this.#isCancelled = true
+  }
+
+  /** Whether the process has a `stop` that no commit has withdrawn. */
+  get hasStop(): boolean {
+    return this.#process.image.isStopping || this.#hasStoredStop
+  }
+
+  /** Called after each commit. */
+  stored(): void {
+    if (!this.#isCancelled || this.hasStop) return
+    const { code, status } = this.#process
+    this.#isCancelled = false
+    this.drain(false)
+    if (status === "running" && !code.hasRun) code.startRun()
   }
 
   /** Drops the pending sends of a state that is reset. */

@@ -69,6 +69,10 @@ const HAS_SENDS =
   "it has pending sends, or senders that are not done with it, and stays registered. Retry when those " +
   "processes are available, or drop the sends by reset with dropState"
 
+const REFUNDED =
+  "one of its sends has come back meanwhile, and returned has changed its state, so it stays registered. " +
+  "Check that state before you unregister it again"
+
 const WAITS_FOR_OWN_TURN =
   "it has made or received sends, so its deletion has to wait until this handler has ended. It stays registered. " +
   "Run self.stop instead, which deletes the process after the handler"
@@ -309,7 +313,10 @@ export class UnregisterClient {
     return { node: nodeOf(location.section), body: pending, timeoutMs: QUICK_REQUEST_TIMEOUT_MS }
   }
 
-  #requestDeletionAtNode(section: SectionId, pending: PendingUnregister): Effect.Effect<WritePosition | typeof RETRY> {
+  #requestDeletionAtNode(
+    section: SectionId,
+    pending: PendingUnregister
+  ): Effect.Effect<WritePosition | typeof RETRY, Unavailable> {
     const { node, nowMs } = this.#core.parts
     const onResponse = (response: HolderResponse) => this.#onResponse(pending, section, response)
     if (section === node.section) return Effect.flatMapEager(this.#parts.deletions.deleteIfHeld(pending), onResponse)
@@ -328,7 +335,8 @@ export class UnregisterClient {
     pending: PendingUnregister,
     section: SectionId,
     response: HolderResponse
-  ): Effect.Effect<WritePosition | typeof RETRY> {
+  ): Effect.Effect<WritePosition | typeof RETRY, Unavailable> {
+    if (response === "refunded") return Exit.fail(unavailable(pending, REFUNDED))
     if (response === "perhaps" || typeof response === "number") pending.mayBeDeleted = true
     if (typeof response === "number") return Exit.succeed({ section, version: response })
     if (!Array.isArray(response) || pending.mayBeDeleted) return tryAgain

@@ -32,6 +32,7 @@ import { type Claim, union } from "../../protocol/rules/claims.ts"
 import { REPLACING_MARKER } from "../../protocol/rules/ids.ts"
 import { isTransactional } from "../../protocol/rules/lives.ts"
 import { keyOf } from "../../protocol/table/keyOf.ts"
+import type { Settlement } from "../../process/owner.ts"
 import type { ExpiredLease } from "../leases.ts"
 import type { AsOwner, DeletionBackend } from "./deletionBackend.ts"
 import type { DeletionSequence, TombstoneScope } from "./removeInstance.ts"
@@ -80,8 +81,10 @@ export class Deletions {
       if (sendsFinished === undefined) return this.#deleteExpired(sworm, name, lease)
       // The expiry continues as soon as the sends are finished, since a call before the next periodic check could make
       // new sends.
-      const expireIfStillDue = () =>
-        process !== undefined && lease.isExpired() ? this.#expireAfterSends(sworm, name, lease) : Effect.void
+      const expireIfStillDue = (settlement: Settlement): Effect.Effect<void> => {
+        if (settlement === "refunded") return Effect.sync(lease.startOver)
+        return process !== undefined && lease.isExpired() ? this.#expireAfterSends(sworm, name, lease) : Effect.void
+      }
       return Effect.flatMap(sendsFinished, expireIfStillDue)
     })
   }
@@ -148,7 +151,8 @@ export class Deletions {
     if (sendsFinished !== undefined) {
       return Effect.flatMap(
         sendsFinished,
-        (areSendsFinished) => areSendsFinished ? this.deleteIfHeld({ sworm, name, registrations }) : Exit.succeed(null)
+        (settlement) =>
+          settlement === true ? this.deleteIfHeld({ sworm, name, registrations }) : Exit.succeed(settlement || null)
       )
     }
     const storedEnd = this.#kinds.ofSworm(sworm).end
@@ -217,7 +221,7 @@ export class Deletions {
    * Lets a process finish its pending sends and its exchanges with senders, and returns whether that has succeeded.
    * Returns `undefined` if there is nothing to finish, or if no node could finish it.
    */
-  #finishSends(sworm: string, name: string): Effect.Effect<boolean> | undefined {
+  #finishSends(sworm: string, name: string): Effect.Effect<Settlement> | undefined {
     const { directory, processes } = this.#core.parts
     const process = processes.get(sworm, name)
     if (process !== undefined) return process.owner.sends?.settle(process)

@@ -9,6 +9,7 @@ import { ADA, BO, CY, openAlone, Tellers } from "./tellers.ts"
 const stopTogether = async (steps: Readonly<Record<string, string>>): Promise<Tellers> => {
   const names = Object.keys(steps)
   const bank = await new Tellers("gossip").open(["a", "b"], ...names)
+  bank.onReturn = () => []
   for (const name of names) await bank.done("a", name, `after 1 wait door;${steps[name]};stop`)
   await bank.begins("wait door", names.length)
   bank.opened.add("door")
