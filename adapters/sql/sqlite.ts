@@ -59,7 +59,16 @@ export interface SqliteDatabase extends Database {
 
 /** Opens the file, and creates it if it is missing. The file closes with the scope, after all pending requests. */
 export const openSqlite = (path: string): Effect.Effect<SqliteDatabase, SnapshotStoreError, Scope.Scope> =>
-  Effect.andThen(tryOnFile(path, createIfMissing), openExisting(path, setup, RESPONSE_MS_MAX))
+  Effect.gen(function* () {
+    yield* tryOnFile(path, createIfMissing)
+    if (yield* tryOnFile(path, isMountPoint)) return yield* storeError(path, { message: MOUNTED_FILE })
+    return yield* openExisting(path, setup, RESPONSE_MS_MAX)
+  })
+
+const MOUNTED_FILE =
+  "this file is mounted on its own. SQLite keeps the latest commits beside it, in a file that ends " +
+  "with -wal, and that file would be lost with the container. Mount the folder instead. If this container has such a " +
+  "file, copy it to that folder first"
 
 const tryOnFile = <A>(path: string, work: (path: string) => Promise<A>): Effect.Effect<A, SnapshotStoreError> =>
   Effect.tryPromise({ try: () => work(path), catch: (error) => storeError(path, { message: String(error) }) })
@@ -103,6 +112,18 @@ export const openExisting = (
 
 const NEW_FILE = { flag: "wx", mode: FILE_MODE } as const
 
+const temporaryNameBeside = (file: string): string => join(dirname(file), `.sworm-${randomUUID()}`)
+
+/**
+ * Whether a file is on another mount than its folder, which no hard link can cross. Device numbers don't tell: they are
+ * equal for a bind mount within one file system, and differ for the ordinary files of an overlay.
+ */
+const isMountPoint = async (path: string): Promise<boolean> => {
+  const file = await realpath(path)
+  const tempFile = temporaryNameBeside(file)
+  return await link(file, tempFile).then(() => rm(tempFile).then(() => false), ({ code }) => code === "EXDEV")
+}
+
 /**
  * Creates a missing store as an empty file, so that it gets `FILE_MODE` instead of SQLite's default mode.
  *
@@ -113,7 +134,7 @@ const NEW_FILE = { flag: "wx", mode: FILE_MODE } as const
 const createIfMissing = async (file: string): Promise<void> => {
   if (existsSync(file)) return
   await mkdir(dirname(file), { recursive: true, mode: DIRECTORY_MODE })
-  const tempFile = join(dirname(file), `.sworm-${randomUUID()}`)
+  const tempFile = temporaryNameBeside(file)
   await writeFile(tempFile, "", NEW_FILE)
   try {
     // Some file systems have no hard links.
