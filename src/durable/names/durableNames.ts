@@ -216,12 +216,11 @@ export class DurableNames {
   }
 
   /**
-   * Whether a process has to start again after all nodes have ended, although no message asks for it. A strict backend
-   * does that itself, since it stores the claims of all processes in memory.
+   * Whether a process has to start again after all nodes have ended, although no message asks for it. Its record says
+   * so on every backend, since the next nodes may have another backend, without the claims of this one.
    */
   resumes({ options, type }: LocalProcess): boolean {
-    return type.implementation?.run !== undefined && options.idleTimeoutMs === undefined &&
-      this.#core.parts.authority === undefined
+    return type.implementation?.run !== undefined && options.idleTimeoutMs === undefined
   }
 
   /** Whether a process starts from a stored claim that was due only in order to resume its `run`. */

@@ -1,5 +1,8 @@
 /** Tests which durable processes start again by themselves after all nodes have ended. */
+import { Effect } from "effect"
 import { describe, expect, it } from "vitest"
+import { Engine, type SharedStore } from "@sworm/sworm/backend"
+import * as Gossip from "@sworm/sworm/gossip"
 import { TestCluster } from "@sworm/sworm/testing"
 import { variants } from "../../../support/variants.ts"
 import { TIMEOUT_MS } from "../../support.ts"
@@ -41,6 +44,22 @@ describe.each(variants(TestCluster.backends, "gossip"))(
     })
   }
 )
+
+it("A `run` resumes after a change from a strict backend to gossip", () => {
+  const { Feeds, Live, runs } = feedsOf()
+  let strictStore: (() => SharedStore) | undefined
+  const backend = () => strictStore === undefined ? Gossip.layer() : Engine.layerOnStore(strictStore())
+  return TestCluster.run(Live, { backend, nodes: [] }, function* (cluster) {
+    const { nodes, stores } = cluster.world
+    strictStore = () => stores.of(nodes.get("old")!.machine).strict
+    yield* cluster.add("old")
+    yield* cluster.client(Feeds).register("feed", Feed, {})
+    yield* cluster.stop("old")
+    strictStore = undefined
+    yield* Effect.andThen(cluster.add("new"), cluster.advance("20 seconds"))
+    expect(runs).toEqual(["feed", "feed"])
+  })
+})
 
 describe("on gossip,", { timeout: TIMEOUT_MS }, () => {
   it("a process with an `idleTimeout` waits for its next message after a restart", () => {
