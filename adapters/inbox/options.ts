@@ -30,7 +30,8 @@ export interface InboxSendOptions<Args> {
   readonly id: string
   /**
    * The earliest time of the delivery, as a date or in ms since 1970. A date with a time zone, such as one of Luxon, keeps
-   * its instant. Plain parts and strings without an offset are in UTC. Default: now.
+   * its instant. Plain parts and strings without an offset are in UTC. A time in 1970 other than 0 is rejected, since
+   * it is a time in seconds. Default: now.
    */
   readonly at?: DateTime.DateTime.Input | undefined
   /**
@@ -77,24 +78,30 @@ export const settingsOf = (options: InboxOptions): InboxSettings => {
   return { retryForMs, rememberIdsMs, capacity }
 }
 
-const checkedDueMs = (at: DateTime.DateTime.Input): number => {
+/** Each Unix time in seconds is a time in 1970 if it is read as ms. Only the clock of a test is ever that early. */
+const END_OF_1970_MS = 365 * DAY_MS
+
+const checkedDueMs = (at: DateTime.DateTime.Input, wallMs: number): number => {
   const dueMs = epochMillisOf(at)
   if (Number.isNaN(new Date(dueMs).getTime())) throw invalidOption("at of a message", "a date, or ms since 1970")
+  if (dueMs > 0 && dueMs < END_OF_1970_MS && wallMs > 10 * END_OF_1970_MS) {
+    throw invalidOption("at of a message", `ms since 1970, not seconds or a delay: ${dueMs} would be due immediately`)
+  }
   return Math.ceil(dueMs)
 }
 
 /** Returns when a message is due. Throws `InvalidInput` for an unknown option or an invalid time. */
-export const dueMsOf = (options: InboxSendOptions<unknown>): number => {
+export const dueMsOf = (options: InboxSendOptions<unknown>, wallMs: number): number => {
   checkedOptions("a message", { id: {}, at: {}, start: {} }, options)
   const { at = 0 } = options
-  return checkedDueMs(at)
+  return checkedDueMs(at, wallMs)
 }
 
 /** Returns the new time of a message. Throws `InvalidInput` for an unknown option, or a missing or invalid time. */
-export const rescheduledMsOf = (options: InboxRescheduleOptions<unknown, unknown>): number => {
+export const rescheduledMsOf = (options: InboxRescheduleOptions<unknown, unknown>, wallMs: number): number => {
   checkedOptions("reschedule", { at: {}, message: { fields: { tag: {}, payload: {} } } }, options)
   if (options?.message !== undefined && typeof options.message?.tag !== "string") {
     throw invalidOption("message of reschedule", "an object with a tag and a payload")
   }
-  return checkedDueMs(options?.at)
+  return checkedDueMs(options?.at, wallMs)
 }

@@ -46,6 +46,20 @@ describe("reschedule", () => {
       assert.deepStrictEqual(yield* handledBy("acme"), ["earlier with a new payload", "unmoved", "later"])
     }).pipe(onOneNode(good.layer)))
 
+  it.effect("rejects a time in seconds, as `send` does", () =>
+    Effect.gen(function* () {
+      const nowMs = Date.UTC(2030, 0, 1)
+      yield* TestClock.setTime(nowMs)
+      yield* onOneNode(good.layer)(Effect.gen(function* () {
+        yield* send("acme", "1", HOUR_MS)
+        const delayMs = nowMs / 1000 - nowMs
+        for (const request of [send("acme", "2", delayMs), reschedule("acme", "1", delayMs)]) {
+          assert.include(String(yield* Effect.flip(request)), "ms since 1970, not seconds")
+        }
+        assert.strictEqual(yield* reschedule("acme", "1", -nowMs), "Rescheduled")
+      }))
+    }))
+
   it.effect("gives a failing message a new period of retries", () =>
     Effect.gen(function* () {
       yield* send("acme", "poison")
