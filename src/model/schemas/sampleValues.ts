@@ -28,17 +28,7 @@ export const commonSamples = (first: AST, other: AST, budget: SampleBudget, recu
       .filter((data) => Exit.isSuccess(decodeWith(first, data)) && Exit.isSuccess(decodeWith(other, data)))
       .slice(0, MAX_SAMPLES)
 
-/**
- * Returns the encoded side of a schema. The string forms of a number, such as "NaN", are ignored, because they would
- * rule out every union of a number and a string.
- */
-const encodedFormOf = (ast: AST): AST => {
-  const form = ast.encoding?.at(-1)?.to
-  if (form === undefined) return ast
-  return ast._tag === "Number" && form._tag === "Union" && form.types[0]?._tag === "Number"
-    ? form.types[0]
-    : encodedFormOf(form)
-}
+const encodedFormOf = (ast: AST): AST => ast.encoding === undefined ? ast : encodedFormOf(ast.encoding.at(-1)!.to)
 
 const candidateSamples = (first: AST, other: AST, budget: SampleBudget, recursion: number): ReadonlyArray<unknown> => {
   const sampleChildren: SampleChildren = (a, b) => commonSamples(a, b, budget, recursion)

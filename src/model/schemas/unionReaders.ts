@@ -27,8 +27,18 @@ const isUndefined = ({ _tag }: AST): boolean => _tag === "Undefined" || _tag ===
 /** Returns a schema that leaves the encoded values as they are, since they don't reveal which member has written them. */
 const plainReaderOf = (members: ReadonlyArray<AST>): string => {
   const forms = members.flatMap((member) => formsOf(SchemaAST.toEncoded(member)))
-  if (!forms.every((form) => isString(form) || form._tag === "Null")) return "Schema.Json"
-  return forms.every(isString) ? "Schema.String" : "Schema.NullOr(Schema.String)"
+  const readers = new Set(forms.map((form) => isString(form) ? "Schema.String" : SCALAR_READERS[form._tag]))
+  const isNullable = readers.delete("Schema.Null")
+  if (readers.has(undefined)) return "Schema.Json"
+  const reader = readers.size === 1 ? [...readers].join() : `Schema.Union([${[...readers].join(", ")}])`
+  return isNullable ? `Schema.NullOr(${reader})` : reader
+}
+
+/** An encoded number is finite, since `NaN` and the infinities are encoded as strings. */
+const SCALAR_READERS: Partial<Record<AST["_tag"], string>> = {
+  Number: "Schema.Finite",
+  Boolean: "Schema.Boolean",
+  Null: "Schema.Null"
 }
 
 const formsOf = (ast: AST): ReadonlyArray<AST> => ast._tag === "Union" ? ast.types.flatMap(formsOf) : [ast]

@@ -23,6 +23,7 @@ const Tree: Schema.Codec<Tree, unknown> = Schema.Struct({
 
 const found: ReadonlyArray<readonly [Schema.Top, ReadonlyArray<string>]> = [
   [Schema.Union([Schema.String, Schema.BigInt]), [`: "5" is read as 5n`]],
+  [Schema.Union([Schema.Number, Schema.String]), [`: "Infinity" is read as Infinity`]],
   [Schema.Union([Schema.URL, Schema.String]), [`: "http://localhost/" is read as URL http://localhost/`]],
   [
     Schema.Union([Schema.Date, Schema.DateTimeUtc]),
@@ -42,7 +43,7 @@ const found: ReadonlyArray<readonly [Schema.Top, ReadonlyArray<string>]> = [
 const common: Readonly<Record<string, Schema.Top>> = {
   literals: Schema.Literals(["a", "b"]),
   "text beside a literal": Schema.Union([Schema.String, Schema.Literal("a")]),
-  "text beside a number": Schema.Union([Schema.Number, Schema.String]),
+  "text beside a number": Schema.Union([Schema.Finite, Schema.String]),
   "text beside a list": Schema.Union([Schema.String, Schema.Array(Schema.String)]),
   "a date beside null": Schema.NullOr(Schema.Date),
   "a date beside a word": Schema.Union([Schema.Literal("never"), Schema.Date]),

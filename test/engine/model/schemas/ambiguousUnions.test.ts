@@ -35,6 +35,9 @@ const unions: ReadonlyArray<readonly [Schema.Top, written: ReadonlyArray<unknown
   [Schema.NullOr(Price), ["007", 7n, null], ["007", "7", null]],
   [Schema.NullishOr(Price), ["007", null, undefined], ["007", null, null]],
   [Schema.Union([Schema.Date, Schema.String, Schema.Int]), [new Date(0), 5], ["1970-01-01T00:00:00.000Z", 5]],
+  [Schema.Union([Schema.Number, Schema.String]), [1.5, "NaN", Infinity], [1.5, "NaN", "Infinity"]],
+  [Schema.Union([Schema.String, Schema.Number, Schema.Boolean]), [NaN, true], ["NaN", true]],
+  [Schema.Union([Schema.Array(Schema.Number), Schema.Array(Schema.String)]), [[1, NaN]], [[1, "NaN"]]],
   [Schema.Union([Part, Note]), [new Note({ id: 5 })], [{ id: 5 }]]
 ]
 
