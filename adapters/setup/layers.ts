@@ -81,6 +81,10 @@ const layerForChosenBackend = <Options extends ClusterOptions, Chosen extends Ba
     // has no transport.
     yield* listenToCommand
     const { observe = false } = options
+    if (typeof observe === "number") {
+      const detail = `give true, or an address with a host, such as "127.0.0.1:${observe}"`
+      return yield* new InvalidInput({ what: "option observe", detail })
+    }
     const observeLayer = observe === false
       ? Layer.effectDiscard(logConditions)
       : Observe.layer(observe === true ? {} : typeof observe === "string" ? { listen: observe } : observe)
