@@ -199,7 +199,7 @@ export class AtomicTimerScheduler<P extends TimedProcess<P>> extends TimerSchedu
   }
 
   timerDied(firing: Timer, detail: string): boolean {
-    this.failed(firing, "has crashed its process", detail, this.process.isDurable)
+    this.failed(firing, "has crashed its process", detail)
     return false
   }
 }

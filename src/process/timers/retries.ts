@@ -122,16 +122,8 @@ export const stuckTimersOf = (process: object): ReadonlyArray<StuckTimer> =>
     return hasFailed || isUnreadable ? [{ id: userTimerId(timer), hasFailed }] : []
   }) ?? NO_STUCK_TIMERS
 
-/**
- * Counts a failed turn, and pauses its timer. With `retriesForever`, a one-off timer is still retried after
- * `FAST_RETRY_COUNT` failures.
- */
-export const countFailure = (
-  process: object,
-  timer: Timer,
-  wallMs: number,
-  retriesForever: boolean
-): Readonly<TimerAttempts> => {
+/** Counts a failed turn, and pauses its timer. */
+export const countFailure = (process: object, timer: Timer, wallMs: number): Readonly<TimerAttempts> => {
   const timerAttempts = findOrCreateAttempts(process, timer)
   timerAttempts.failures++
   timerAttempts.postponements = 0
@@ -139,7 +131,7 @@ export const countFailure = (
     timerAttempts.run = { failures: 0, untilMs: nextRunMs(timer, wallMs) }
   }
   const failures = ++timerAttempts.run.failures
-  const slowPauseMs = retriesForever ? Math.min(MINUTE_MS * 2 ** (failures - FAST_RETRY_COUNT), DAY_MS) : Infinity
+  const slowPauseMs = Math.min(MINUTE_MS * 2 ** (failures - FAST_RETRY_COUNT), DAY_MS)
   timerAttempts.untilMs = wallMs +
     (failures < FAST_RETRY_COUNT ? FIRST_RETRY_MS * 2 ** (failures - 1) : timer.everyMs ?? slowPauseMs)
   timerAttempts.untilMs = Math.min(timerAttempts.untilMs, nextRunMs(timer, wallMs))

@@ -334,7 +334,7 @@ export abstract class TimerScheduler<P extends TimedProcess<P>> {
     const [process, timer] = [this.process, firing!]
     if (this.#isCommitted(timer)) {
       const hasFailed = exit._tag === "Failure" && (isCausedByTurn(exit) || turn?.error?.code === "OutcomeUnknown")
-      if (hasFailed) this.failed(timer, "has had its turn undone", describe(exit), true)
+      if (hasFailed) this.failed(timer, "has had its turn undone", describe(exit))
       Retries.pause(process, timer, process.wallMs())
     } else {
       if (isTypedFailure(firingExit)) {
@@ -380,25 +380,18 @@ export abstract class TimerScheduler<P extends TimedProcess<P>> {
    */
   abstract timerDied(firing: Timer, detail: string): boolean
 
-  protected failed(firing: Timer, what: string, detail: string, retriesForever: boolean): void {
+  protected failed(firing: Timer, what: string, detail: string): void {
     const nowMs = this.process.wallMs()
     // An overdue tick of a repeated timer is listed as a separate one-off timer, but its failures count for the
     // repeated timer.
     const repeatedTimer = this.process.image.committedTimers.find((timer) =>
       List.isRepeated(timer) && List.isSameMessage(timer, firing)
     )
-    const { failures, run, untilMs } = Retries.countFailure(
-      this.process,
-      repeatedTimer ?? firing,
-      nowMs,
-      retriesForever
-    )
+    const { failures, run, untilMs } = Retries.countFailure(this.process, repeatedTimer ?? firing, nowMs)
     if (failures < Retries.FAST_RETRY_COUNT) return
     // Each later tick of a cron timer is reported only once that tick has used up its own fast retries.
     if (run!.failures < Retries.FAST_RETRY_COUNT && untilMs < run!.untilMs) return
-    const nextAttempt = untilMs === Infinity
-      ? "a move, or a restart of its node"
-      : Duration.format(Duration.millis(untilMs - nowMs))
+    const nextAttempt = Duration.format(Duration.millis(untilMs - nowMs))
     this.report(firing, `${what} ${failures} times. It is kept, and fires again after ${nextAttempt}. ${detail}`)
   }
 

@@ -100,7 +100,7 @@ describe("a one-shot timer of a durable sworm", () => {
 
   it("waits at most a day between two retries", () => {
     const process = {}
-    const minutes = Array.from({ length: 2000 }, () => countFailure(process, wakeAt(0), 0, true).untilMs / 60_000)
+    const minutes = Array.from({ length: 2000 }, () => countFailure(process, wakeAt(0), 0).untilMs / 60_000)
     assert.deepStrictEqual([...new Set(minutes.slice(6))], [1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1024, 1440])
   })
 })
