@@ -1,6 +1,6 @@
 /** Selects the HTTP headers that processes receive, and builds the responses that reject a request. */
 import type { Stream } from "effect"
-import { HttpBody, type HttpServerRequest, HttpServerResponse } from "effect/http"
+import { Headers, HttpBody, type HttpServerRequest, HttpServerResponse } from "effect/http"
 import { KNOWS_USER_PARAMETER } from "../remote/frames.ts"
 
 /** A request to the web server. */
@@ -26,16 +26,15 @@ export const callerHeaders = (headers: RequestHeaders): Record<string, string> =
 export const IGNORED_COOKIES_HEADER = "sworm-ignored-cookies"
 
 /**
- * Returns the `callerHeaders` of a WebSocket. A socket keeps the cookies of its handshake after the next user has logged in,
- * so they count only if the client follows its user.
+ * Whether a request opens a WebSocket with cookies that must not count. A socket keeps the cookies of its handshake after the
+ * next user has logged in, so they count only if the client follows its user.
  */
-export const socketHeaders = ({ headers, url }: HttpRequest): Record<string, string> => {
-  const { cookie, ...others } = callerHeaders(headers)
-  if (cookie === undefined) return others
-  return new URLSearchParams(url.slice(url.indexOf("?") + 1)).has(KNOWS_USER_PARAMETER)
-    ? { ...others, cookie }
-    : { ...others, [IGNORED_COOKIES_HEADER]: "true" }
-}
+export const hasUnfollowedCookies = ({ headers, method, url }: HttpRequest): boolean =>
+  method === "GET" && headers["cookie"] !== undefined && headers["upgrade"] !== undefined &&
+  !new URLSearchParams(url.slice(url.indexOf("?") + 1)).has(KNOWS_USER_PARAMETER)
+
+export const withCookiesIgnored = (request: HttpRequest): HttpRequest =>
+  request.modify({ headers: Headers.set(Headers.remove(request.headers, "cookie"), IGNORED_COOKIES_HEADER, "true") })
 
 /** Whether the body is declared as JSON, which a page of another origin can't do without a preflight request. */
 export const isJson = (headers: RequestHeaders): boolean =>

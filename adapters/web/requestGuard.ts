@@ -5,7 +5,15 @@ import { InvalidInput } from "../../src/SwormError.ts"
 import { throttledWarnings } from "../../src/util/log.ts"
 import { exactMs } from "../../src/util/time/clocks.ts"
 import { STREAM_HEADERS } from "../internal/httpServer/streamHeaders.ts"
-import { CORS_EXPOSE_HEADERS, type HttpRequest, type HttpResponse, isJson, rejectionResponse } from "./httpHelpers.ts"
+import {
+  CORS_EXPOSE_HEADERS,
+  hasUnfollowedCookies,
+  type HttpRequest,
+  type HttpResponse,
+  isJson,
+  rejectionResponse,
+  withCookiesIgnored
+} from "./httpHelpers.ts"
 import { loggingDefects } from "./logDefects.ts"
 import { classifyPageTrust, credentialHeaderNames, type PageTrust, parseOrigins } from "./origins.ts"
 import { hideDottedI } from "./routerCaseWorkaround.ts"
@@ -94,6 +102,10 @@ const rejectedOriginWarning = (path: string, origin: string, host = ""): string 
   "origin to the option origins of Web.layer. If it is this server's, have the proxy pass the header Host on " +
   "(nginx: proxy_set_header Host $http_host)"
 
+const unfilteredCookiesWarning = (path: string): string =>
+  `A WebSocket was refused at ${path}. Its client has no option user, and a middleware has seen its cookies, because the ` +
+  "middleware has rewritten its address. Give the client the option user, or let it connect to this path"
+
 /**
  * Returns a function that adds guarded routes. `path` is where the typed client connects, and `entries` is the option
  * `origins`.
@@ -144,15 +156,21 @@ export const makeGuard = Effect.fnUntraced(function* (
       return Effect.provideService(routeEffect, HttpServerRequest.HttpServerRequest, request.modify({ url }))
     })
   )
-  const filters = yield* CurrentFilters
-  // This filter removes the credentials from the requests of pages that only the origin `"*"` admits. The filter runs
-  // before all middleware, so that a login check in a middleware doesn't see those cookies either.
-  const filter: RequestFilter = (request) =>
-    classifyPageTrust(request.headers, origins) === "anonymous" &&
+  // This filter removes the credentials that must not count: those of pages that only the origin `"*"` admits, and the
+  // cookies of a socket without `user`. It runs before all middleware, so that no login check there sees them either.
+  const filter: RequestFilter = (request) => {
+    const isAnonymous = origins.admitsAll && classifyPageTrust(request.headers, origins) === "anonymous" &&
       [...methodsByPattern.keys()].some((pattern) => matchesRoute(request.url, pattern))
-      ? withoutCredentials(request)
-      : request
-  if (filters !== undefined && origins.admitsAll) {
+    if (isAnonymous) return withoutCredentials(request)
+    return hasUnfollowedCookies(request) && matchesRoute(request.url, path) ? withCookiesIgnored(request) : request
+  }
+  const filters = yield* CurrentFilters
+  if (filters === undefined) {
+    // Another library's server has no earlier place for the filter.
+    yield* router.addGlobalMiddleware((routeEffect) =>
+      Effect.updateService(routeEffect, HttpServerRequest.HttpServerRequest, filter)
+    )
+  } else {
     yield* Effect.acquireRelease(
       Effect.sync(() => filters.add(filter)),
       () => Effect.sync(() => filters.delete(filter))
@@ -177,10 +195,17 @@ export const makeGuard = Effect.fnUntraced(function* (
       : undefined
   }
 
+  /** Rejects a socket whose cookies have bypassed the filter, since a middleware may have accepted them. */
+  const rejectionOfSocket = (request: HttpRequest): HttpResponse | undefined => {
+    if (!hasUnfollowedCookies(request)) return undefined
+    warnRarely("socket cookies", unfilteredCookiesWarning(path))
+    return rejectionResponse(403, "a socket with cookies needs the option user of its client")
+  }
+
   const guardedHandler = (pattern: string, respond: Parameters<AddRoute>[2]) =>
     Effect.flatMap(HttpServerRequest.HttpServerRequest, (request) => {
       const trust = classifyPageTrust(request.headers, origins)
-      const rejection = rejectionOf(request, trust)
+      const rejection = rejectionOf(request, trust) ?? (pattern === path ? rejectionOfSocket(request) : undefined)
       // A preflight request always gets status 204. For a rejected origin, the response lacks the CORS headers.
       const response = request.method === "OPTIONS"
         ? Effect.succeed(preflight(request))

@@ -6,6 +6,7 @@ import { onTestFinished, vi } from "vitest"
 import * as Remote from "@sworm/sworm/remote"
 import * as Setup from "@sworm/sworm/setup"
 import * as Web from "@sworm/sworm/web"
+import { KNOWS_USER_PARAMETER } from "../../../adapters/remote/frames.ts"
 import { Account, Bank, Live } from "../setup/bank.ts"
 
 const mount = async (others: Layer.Layer<never, never, HttpRouter.HttpRouter> = Layer.empty) => {
@@ -43,6 +44,24 @@ describe("a body that was already read", () => {
     const { web } = await mount(HttpRouter.middleware((app) => Effect.andThen(read, app), { global: true }))
     expect(await (await web.fetch(post("/bank/ada/Deposit"))).json()).toBe(1)
   })
+})
+
+it("A middleware sees the cookies of a WebSocket only if its client has a user", async () => {
+  const cookies: Array<string | undefined> = []
+  const login = HttpRouter.middleware((app) =>
+    HttpServerRequest.HttpServerRequest.use((request) => {
+      cookies.push(request.cookies["user"])
+      const rewritten = request.modify({ url: request.url.replace("/renamed", "/bank") })
+      return Effect.provideService(app, HttpServerRequest.HttpServerRequest, rewritten)
+    }), { global: true })
+  const { web } = await mount(login)
+  const statusOf = async (path: string): Promise<number> => {
+    const request = new Request(`http://localhost${path}`, { headers: { upgrade: "websocket", cookie: "user=ada" } })
+    return (await web.fetch(request, { upgrade: () => true })).status
+  }
+  const statuses = []
+  for (const path of ["/bank", `/bank?${KNOWS_USER_PARAMETER}`, "/own", "/renamed"]) statuses.push(await statusOf(path))
+  expect([cookies, statuses]).toEqual([[undefined, "ada", "ada", "ada"], [200, 200, 404, 403]])
 })
 
 it.for(

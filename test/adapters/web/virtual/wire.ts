@@ -145,7 +145,9 @@ export class Wire {
       return socket
     })
     const request = upgradable(
-      HttpServerRequest.fromWeb(new Request(url.replace("ws", "http"), { headers: this.ambientHeaders })),
+      HttpServerRequest.fromWeb(
+        new Request(url.replace("ws", "http"), { headers: { ...this.ambientHeaders, upgrade: "websocket" } })
+      ),
       upgrade
     )
     this.connections++
