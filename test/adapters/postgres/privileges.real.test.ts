@@ -207,6 +207,34 @@ needing(withPostgres).describe("a role in PostgreSQL", () => {
       })
   )
 
+  logging(
+    "that authenticator can become loses its privileges, with those that it inherits, unless a node needs them",
+    () =>
+      Effect.gen(function* () {
+        const { administer, client, grantAll, role, url } = yield* hardened
+        const [web, group, admin] = [`"Web ${role}"`, `${role}_group`, `${role}_admin`]
+        yield* Effect.ignore(administer("create role authenticator noinherit login"))
+        for (const created of [group, `${web} in role ${group}`, `${admin} superuser`]) {
+          yield* administer(`create role ${created}`)
+        }
+        const memberships = `${web}, ${admin}, ${role}`
+        yield* Effect.acquireRelease(
+          administer(`grant ${memberships} to authenticator`),
+          () => Effect.ignore(administer(`revoke ${memberships} from authenticator`))
+        )
+        yield* administer(`alter default privileges in schema public grant all on tables to ${group}`)
+        const reached = administer(`select relname from pg_class where relkind = 'r'
+          and relnamespace = 'public'::regnamespace and has_table_privilege('Web ${role}', oid, 'select, delete')`)
+
+        yield* useAll(clientAt(url))
+        assert.deepStrictEqual(yield* reached, [])
+        yield* Effect.andThen(grantAll, useAll(client))
+
+        yield* administer(`grant pg_read_all_data to ${group}`)
+        for (const message of yield* openAll(client)) assert.include(message, `REVOKE pg_read_all_data FROM ${group};`)
+      })
+  )
+
   logging("that is itself a web role is refused, and keeps its access", () =>
     Effect.gen(function* () {
       const { administer, reached, url } = yield* hosted

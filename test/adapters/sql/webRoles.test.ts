@@ -45,5 +45,5 @@ it.effect("a statement that collides with another node's statement for the same 
 it.effect("a privilege on which the node's own access depends stays, and the refusal has its statement", () =>
   Effect.map(check([OWNED, NEEDED], Effect.void), ({ refusal, statements }) => {
     expect(statements).toEqual([OWNED.statement])
-    expect(refusal?.split("owner: ")[1]).toBe(NEEDED.statement)
+    expect(refusal?.split("administrator: ")[1]).toBe(NEEDED.statement)
   }))
