@@ -1,7 +1,8 @@
 /** Detects mistakes in the code of a process that would lose changes silently. */
 import type { Ref } from "effect"
 import type { HostedType, Message } from "../../model/hosted/hostedSworm.ts"
-import { setUnwatched, watchedRef } from "../../util/effect/watchedRef.ts"
+import { InvalidInput } from "../../SwormError.ts"
+import { watchedRef } from "../../util/effect/watchedRef.ts"
 import { warnOfMisuse } from "../../util/options/setupMistakes.ts"
 
 /** Warns if the state has a field that its schema lacks, since that field is not stored. */
@@ -16,14 +17,14 @@ export const checkFields = ({ name, state: codec }: HostedType, state: unknown):
   }
 }
 
-/** Returns the `Ref` of the state for a read-only message. A write to that `Ref` is lost, and logs a warning. */
+/** Returns the `Ref` of the state for a read-only message. A change would be lost, so it throws. */
 export const stateToRead = ({ tag, type }: Message, value: unknown): Ref.Ref<unknown> =>
   watchedRef(value, {
-    onWrite: (state, next) => {
-      setUnwatched(state, next)
+    onWrite: (_, next) => {
       if (Object.is(next, value)) return
-      warnOfMisuse(
-        `"${tag}" of "${type}" changes the state, which is lost, since it only reads: remove Process.Reads from it`
-      )
+      const detail = `"${tag}" of "${type}" changes the state, but may only read: remove Process.Reads from it`
+      // The mistake is also logged, since neither a cast nor a forked fiber has a caller that would get the error.
+      warnOfMisuse(detail)
+      throw new InvalidInput({ what: "handler", detail })
     }
   })

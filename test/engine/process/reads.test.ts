@@ -53,15 +53,24 @@ describe("a read-only message", () => {
       const slow = yield* Effect.forkScoped(counter.Add({ door: "slow" }))
       yield* stage.happened("at slow")
       for (const { things } of [a, b]) {
-        const other = things.client(Counter, "one@a")
-        yield* other.Spoil()
-        assert.strictEqual(yield* other.Get(), 1)
+        assert.strictEqual(yield* things.client(Counter, "one@a").Get(), 1)
       }
       yield* stage.open("slow")
       assert.strictEqual(yield* Fiber.join(slow), 2)
       assert.strictEqual(yield* counter.Get(), 2)
-      yield* counter.Spoil()
-      assert.strictEqual(yield* counter.Get(), 2)
+    }).pipe(Effect.scoped))
+
+  itVirtual("fails if it changes the state, since that change would be lost", () =>
+    Effect.gen(function* () {
+      const { a, b } = yield* startCluster(app(new Stage()), ["a", "b"])
+      yield* a.things.register("one@a", Counter, {})
+      for (const { things } of [a, b]) {
+        const counter = things.client(Counter, "one@a")
+        const count = yield* counter.Add({ door: "" })
+        const outcome = yield* Effect.match(counter.Spoil(), { onSuccess: () => "success", onFailure: String })
+        assert.match(outcome, /"Spoil" of "Counter" changes the state.*remove Process\.Reads/)
+        assert.strictEqual(yield* counter.Get(), count)
+      }
     }).pipe(Effect.scoped))
 
   itVirtual("does not delay others, and is retried on the new node after a move", () =>

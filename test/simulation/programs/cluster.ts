@@ -110,8 +110,6 @@ export class Cluster implements Environment {
         }))
     )
     const logger = Logger.make(({ logLevel, message }) => {
-      // Sworm logs this mistake once for the whole process, so the line may stem from an earlier seed.
-      if (String(message).includes("remove Process.Reads")) return
       if (logLevel === "Warn" || logLevel === "Error") {
         history.report({ node: id, tag: "Warning", text: String(message) })
       }

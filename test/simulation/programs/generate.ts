@@ -71,7 +71,7 @@ const PLACES = {
   ],
   turn: [...IN_TURN, "staleMark"],
   stream: [...IN_TURN, "emit", "emit", "emit", "emit", "commit"],
-  read: ["mark", "fail", "die", "stop", ...P.ENTRY_READS, ...P.ENTRY_READS, ...TIMERS, ...FLOW, ...REQUESTS],
+  read: ["fail", "die", "stop", ...P.ENTRY_READS, ...P.ENTRY_READS, ...TIMERS, ...FLOW, ...REQUESTS],
   middleware: ["sleep", "die", "call", "cast", "join"],
   acquire: ["sleep", "die", "cast", "join", "publish", ...TIMERS],
   init: ["sleep", "die", "resource", "cast", "join", "setMetadata", "publish", ...TIMERS],

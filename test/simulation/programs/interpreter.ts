@@ -59,9 +59,9 @@ const noteServices = (run: Run, services: Context.Context<never>): void => {
   else if (Option.isNone(Context.getOption(services, LayerService))) run.wrongServices = "without those of its layer"
 }
 
-/** The state that code shows to its caller. A read shows the state that it began with, since its changes are dropped. */
+/** The state that code shows to its caller. */
 export const shownBy = ({ run, self }: Frame): Shown => {
-  const state = self === undefined || run.place === "read" ? run.state : Ref.getUnsafe(self.state)
+  const state = self === undefined ? run.state : Ref.getUnsafe(self.state)
   return { ...state, marks: [...state.marks], by: run.id }
 }
 

@@ -173,9 +173,10 @@ describe("a state change that is made outside a message handler", () => {
     assert.include(losses(), "closed (Idle)")
   })
 
-  it("is reported as a mistake in a stream that only reads", async () => {
+  it("fails a stream that only reads, and is reported as a mistake", async () => {
     const { run } = await started({})
-    await run("a", Effect.flatMap(Tallies, (all) => Stream.runDrain(all.client(Tally, "ada").Peek())))
+    const peek = Effect.flatMap(Tallies, (all) => Stream.runDrain(all.client(Tally, "ada").Peek()))
+    assert.propertyVal(await run("a", Effect.flip(peek)), "code", "Crashed")
     assert.include(currentMistakes().join(), '"Peek" of "Tally" changes the state')
   })
 

@@ -150,7 +150,7 @@ describe("the manual's table of what is stored when", () => {
         const kept = await run("last", isKept(program))
         const logged = warnings().filter((line) => line.includes(`"subject" of "${id}"`)).join("\n")
         const isLossLogged = logged.includes("outside a turn is not stored")
-        const isMistake = place.endsWith("Reads") && currentMistakes().some((text) => text.includes("which is lost"))
+        const isMistake = place.endsWith("Reads") && currentMistakes().some((text) => text.includes("may only read"))
         const isStored = kept === true && !isLossLogged
         const hasFailed = Exit.isFailure(exit!)
         const hasRead = Exit.isSuccess(exit!) && Option.isOption(exit.value) && Option.isSome(exit.value)
@@ -161,8 +161,9 @@ describe("the manual's table of what is stored when", () => {
           "first write": fault === "a kill" ? kept === false : isStored,
           "yes": hasRead || (hasFailed && fault === "an outage"),
           "may fail": hasRead || hasFailed,
-          "rejected": kept !== true && hasFailed && /is refused|can't use a collection/.test(logged),
-          "dropped": kept === false && (isLossLogged || isMistake),
+          "rejected": kept !== true && hasFailed &&
+            (action === "change the state" ? isMistake : /is refused|can't use a collection/.test(logged)),
+          "dropped": kept === false && isLossLogged,
           "ended": kept === (action === "self.stop" || "ended") && !isLossLogged
         }
         const cell = cells[ACTIONS.indexOf(action)]!

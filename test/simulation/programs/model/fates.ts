@@ -90,7 +90,6 @@ export class Fates {
   #outsideTurns(change: Step): Verdict {
     const { run } = change
     const isMark = is(change, ...P.MARKS)
-    if (run.place === "read" && isMark) return false
     // A fork belongs to its stream until the reader has seen the end, so the reader's error reports the loss.
     if (run.place === "stream" && run.cause!.error === "OutcomeUnknown" && change.id < run.cause!.end) return undefined
     if (run.place !== "stop") return true
