@@ -9,7 +9,7 @@ import { extendClient, type RoomClients } from "./clients.ts"
 import type { NotConnected } from "./errors.ts"
 import { type AnyHooks, RoomHost } from "./host.ts"
 import { serveRooms } from "./hub.ts"
-import { ConnectionSecret, withMemberCheck } from "./middleware.ts"
+import { checkAdmission, ConnectionSecret, withMemberCheck } from "./middleware.ts"
 import { type AnyStruct, type RoomLimits, type RoomSchemas, type RoomSettings, settingsOf } from "./options.ts"
 import { isSizeLimitDetail } from "./outputEncoding.ts"
 import {
@@ -113,6 +113,7 @@ const invalidInputError = (what: string, detail: string): SwormError.InvalidInpu
 /** Checks a call of `Remote.expose`, and returns what the room adds to its clients and web servers. */
 const makeRemoteExtension = (
   { messages, settings }: DeclaredRoom,
+  protocol: ReadonlyArray<Rpc.Any>,
   tags: ReadonlyArray<string>,
   isEnabled: boolean
 ): (Extension & ServedExtension) | undefined => {
@@ -128,6 +129,7 @@ const makeRemoteExtension = (
   if (conflictingTag !== undefined) {
     throw invalidInputError("option room", `a message or view is exposed as "${conflictingTag}" already`)
   }
+  for (const rpc of protocol) if (tags.includes(rpc._tag)) checkAdmission(rpc as Rpc.AnyWithProps)
   return {
     messages: Object.values(messages.exposed),
     headers: [CONNECTION_HEADER],
@@ -155,8 +157,9 @@ const makeRemoteExtension = (
  * import * as Remote from "@sworm/sworm/remote"
  * import * as Room from "@sworm/sworm/room"
  *
+ * const Vote = Rpc.make("Vote").middleware(Room.Member)
  * export const Poll = Room.from(
- *   Process.make("Poll", { state: Schema.Int, protocol: [Rpc.make("Vote")] }),
+ *   Process.make("Poll", { state: Schema.Int, protocol: [Vote] }),
  *   {
  *     join: Rpc.make("Join", { success: Schema.Int }),
  *     event: Schema.Literal("Voted"),
@@ -192,7 +195,7 @@ export const from = <
         : operation(declaredRoom.host)
     )
   const room: Room<Join, unknown, unknown, unknown, never, unknown> = {
-    "~extend": (tags, isEnabled) => makeRemoteExtension(declaredRoom, tags, isEnabled),
+    "~extend": (tags, isEnabled) => makeRemoteExtension(declaredRoom, type.protocol, tags, isEnabled),
     emit: (self, event, audience) => onHost((host) => host.emit(self as never, event, audience)),
     signal: (self, signal, audience) => onHost((host) => host.signal(self as never, signal, audience)),
     connections: (self) => onHost((host) => host.connections(self as never)),

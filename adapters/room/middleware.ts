@@ -73,6 +73,15 @@ export const layer: Layer.Layer<Connected | Member> = /* @__PURE__ */ Layer.sync
 const hasMiddleware = ({ middlewares }: Rpc.AnyWithProps, { key }: { readonly key: string }): boolean =>
   [...middlewares].some((middleware) => middleware.key === key)
 
+/** Throws `InvalidInput` unless a message says whether clients without an open connection may send it. */
+export const checkAdmission = (rpc: Rpc.AnyWithProps): void => {
+  if (hasMiddleware(rpc, Member) || hasMiddleware(rpc, Connected)) return
+  const detail =
+    "a client that the room has kicked or rejected could send it. Add .middleware(Room.Member) to admit only " +
+    "open connections, or .middleware(Room.Connected) to admit every caller, and provide Room.layer"
+  throw new SwormError.InvalidInput({ what: `exposed message "${rpc._tag}"`, detail })
+}
+
 /**
  * Makes `findCaller` the precondition of a message that has `Member`. The middleware can't run that check itself: `owner`
  * needs the services of all other middleware, and a retry with an idempotency key must get its response even after a kick.

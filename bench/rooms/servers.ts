@@ -44,7 +44,10 @@ const Line = Schema.Struct({ user: Schema.String, text: Schema.String })
 const Topic = Room.from(
   Process.make("Topic", {
     state: Schema.Int,
-    protocol: [Rpc.make("Say", { payload: Line.fields }), Rpc.make("Signal", { payload: Line.fields })],
+    protocol: [
+      Rpc.make("Say", { payload: Line.fields }).middleware(Room.Connected),
+      Rpc.make("Signal", { payload: Line.fields }).middleware(Room.Connected)
+    ],
     snapshot: { every: "call", groupCommit: true }
   }),
   { join: Rpc.make("Join"), connection: Schema.Struct({ user: Schema.String }), event: Line, signal: Line }
@@ -61,7 +64,7 @@ export const serveRoom = async (file: string): Promise<ServerPorts> => {
       Say: (line, self) => Topic.emit(self, line),
       Signal: (line, self) => Topic.signal(self, line)
     }
-  })
+  }).pipe(Layer.provide(Room.layer))
   const node = await start(Layer.provide(Topics.layer, [TopicLayer, Setup.layer({ database: file })]))
   await node.run(Context.get(node.context, Topics).register("news", Topic, {}))
   const TopicApi = Remote.expose(Topic, ["Say", "Signal"], { room: true })

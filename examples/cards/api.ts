@@ -11,9 +11,9 @@ export class Player extends Context.Service<Player, string>()("Player") {}
 export class Auth extends RpcMiddleware.Service<Auth, { provides: Player }>()("Auth", { error: Denied }) {}
 
 const protocol = [
-  Rpc.make("Deal").middleware(Auth),
-  Rpc.make("Play", { payload: { card: Schema.String } }).middleware(Auth),
-  Rpc.make("Draw").middleware(Auth),
+  Rpc.make("Deal").middleware(Auth).middleware(Room.Member),
+  Rpc.make("Play", { payload: { card: Schema.String } }).middleware(Auth).middleware(Room.Member),
+  Rpc.make("Draw").middleware(Auth).middleware(Room.Member),
   Rpc.make("Forfeit", { payload: { player: Schema.String } })
 ] as const
 

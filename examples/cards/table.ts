@@ -57,4 +57,4 @@ export const TableLayer = Tables.toLayer(Table, {
     }),
     Forfeit: ({ player }, self) => move(self, (game) => forfeit(game, player))
   }
-}).pipe(Layer.provide(AuthLayer))
+}).pipe(Layer.provide([AuthLayer, Room.layer]))

@@ -26,9 +26,10 @@ export const makeChat = (limits: Room.RoomLimits = {}) => {
     Process.make("Chat", {
       state: Schema.Struct({ said: Schema.Int, hooks: Lines }),
       protocol: [
-        Rpc.make("Say", { payload: { lines: Lines, to: Ids, except: Ids, hangs: Schema.optionalKey(Schema.Boolean) } }),
+        Rpc.make("Say", { payload: { lines: Lines, to: Ids, except: Ids, hangs: Schema.optionalKey(Schema.Boolean) } })
+          .middleware(Room.Connected),
         Rpc.make("Who", { success: Schema.String }).middleware(Room.Connected).middleware(Auth),
-        Rpc.make("Kick", { payload: { id: Schema.Int } }),
+        Rpc.make("Kick", { payload: { id: Schema.Int } }).middleware(Room.Connected),
         Rpc.make("Crash"),
         Rpc.make("Audit", { success: Schema.Struct({ hooks: Lines, open: Lines }) })
       ]

@@ -40,7 +40,7 @@ const CounterLayer = Counters.toLayer(Counter, {
 const Routes = Web.layer(Counters, CounterApi, { path: "/counters", allow: () => Effect.succeed(true) })
 const App = HttpRouter.serve(Routes, { disableLogger: true, disableListenLog: true }).pipe(
   Layer.provideMerge(Web.layerServer({ listen: "127.0.0.1:0" })),
-  Layer.provideMerge(Layer.provide(Counters.layer, CounterLayer)),
+  Layer.provideMerge(Layer.provide(Counters.layer, Layer.provide(CounterLayer, Room.layer))),
   Layer.provideMerge(Layer.provide(Gossip.layer(), Sql.layerSqlite({ file: place }))),
   Layer.provide(WebSocketTransport.layer({ id, listen: "127.0.0.1:0", discovery: Discovery.seeds(seeds) })),
   Layer.provideMerge(Quiet)

@@ -7,7 +7,7 @@ import * as Room from "@sworm/sworm/room"
 
 export const PlainCounter = Process.make("Counter", {
   state: Schema.Int,
-  protocol: [Rpc.make("Add", { success: Schema.Int })]
+  protocol: [Rpc.make("Add", { success: Schema.Int }).middleware(Room.Connected)]
 })
 export const Counter = Room.from(PlainCounter, { join: Rpc.make("Join", { success: Schema.Int }), event: Schema.Int })
 

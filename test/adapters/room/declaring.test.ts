@@ -46,6 +46,19 @@ it("exposing fails for a room's internal or reserved tag, and for `room: true` o
   assert.throws(() => Web.served(Chats, exposed as never, { allow: allowAll } as never), "the result of Room.from")
 })
 
+it("exposing a room fails for a message that doesn't say whether a kicked client may send it", () => {
+  const protocol = [
+    Rpc.make("Say").middleware(Room.Member),
+    Rpc.make("Watch").middleware(Room.Connected),
+    Rpc.make("Erase").middleware(Auth)
+  ] as const
+  const Board = Room.from(Process.make("Board", { state: Schema.Int, protocol }), required)
+  assert.throws(() => Remote.expose(Board, ["Say", "Erase"], { room: true }), /"Erase".*Room\.Member.*Room\.Connected/)
+  assert.doesNotThrow(() => Remote.expose(Board, ["Say", "Watch"], { room: true }))
+  // Without the option, clients have no connections, so nobody can be kicked.
+  assert.doesNotThrow(() => Remote.expose(Board, ["Erase"]))
+})
+
 it("a connection's hash is the SHA-256 of its UTF-8", () => {
   assert.strictEqual(sha256("é"), createHash("sha256").update("é", "utf8").digest("hex"))
 })

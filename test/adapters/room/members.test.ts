@@ -23,7 +23,7 @@ const Show = Room.from(
       Rpc.make("Vote", { payload: { key: Schema.String }, primaryKey: ({ key }) => key })
         .middleware(Auth).middleware(Room.Member),
       Rpc.make("Spectate").middleware(Room.Connected),
-      Rpc.make("Kick", { payload: { id: Schema.Int } })
+      Rpc.make("Kick", { payload: { id: Schema.Int } }).middleware(Room.Connected)
     ]
   }),
   options

@@ -12,14 +12,17 @@ import { startNode } from "./served.ts"
 type StageOptions = Room.RoomLimits & { readonly signal?: Schema.Codec<string> | undefined }
 
 export const declareStage = (options: StageOptions) => {
-  const Stage = Room.from(Process.make("Stage", { state: Schema.Int, protocol: [Rpc.make("Act")] }), {
-    join: Rpc.make("Join", { success: Schema.Int }).middleware(Auth),
-    owner: User,
-    connection: Schema.Struct({ seat: Schema.Int }),
-    event: Schema.String,
-    signal: Schema.String,
-    ...options
-  })
+  const Stage = Room.from(
+    Process.make("Stage", { state: Schema.Int, protocol: [Rpc.make("Act").middleware(Room.Connected)] }),
+    {
+      join: Rpc.make("Join", { success: Schema.Int }).middleware(Auth),
+      owner: User,
+      connection: Schema.Struct({ seat: Schema.Int }),
+      event: Schema.String,
+      signal: Schema.String,
+      ...options
+    }
+  )
   return { Stage, StageApi: Remote.expose(Stage, ["Act"], { room: true }) }
 }
 
@@ -47,7 +50,9 @@ export const serveStage = Effect.fnUntraced(function* (options: StageOptions = {
     }
   })
   const auth = Layer.succeed(Auth)((handler) => Effect.provideServiceEffect(handler, User, code.login))
-  const { logs, node } = yield* startNode(Stages.layer.pipe(Layer.provide(implementation), Layer.provide(auth)))
+  const { logs, node } = yield* startNode(
+    Stages.layer.pipe(Layer.provide(implementation), Layer.provide([auth, Room.layer]))
+  )
   const stages = Context.get(node, Stages)
   yield* stages.register(name, Stage, {})
   const routes = Web.layer(Stages, StageApi, { path: "/rooms", allow: allowAll })

@@ -20,9 +20,9 @@ const Show = Room.from(
   Process.make("Show", {
     state: Schema.Int,
     protocol: [
-      Rpc.make("Add", { success: Schema.Int }),
+      Rpc.make("Add", { success: Schema.Int }).middleware(Room.Connected),
       Rpc.make("Role", { success: Schema.String }).middleware(Room.Connected).middleware(Auth),
-      Rpc.make("User", { success: Schema.String }).middleware(Auth)
+      Rpc.make("User", { success: Schema.String }).middleware(Room.Connected).middleware(Auth)
     ]
   }),
   {

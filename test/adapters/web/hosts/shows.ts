@@ -19,9 +19,9 @@ const Show = Room.from(
   Process.make("Show", {
     state: Schema.Int,
     protocol: [
-      Rpc.make("Emit", { payload: { bytes: Schema.Int } }),
-      Rpc.make("Read", { success: Schema.String }),
-      Rpc.make("Wait")
+      Rpc.make("Emit", { payload: { bytes: Schema.Int } }).middleware(Room.Connected),
+      Rpc.make("Read", { success: Schema.String }).middleware(Room.Connected),
+      Rpc.make("Wait").middleware(Room.Connected)
     ]
   }),
   {
@@ -51,7 +51,10 @@ export const serveShows = Effect.fnUntraced(function* (kind: HostKind, options: 
     }
   })
   const node = yield* Layer.build(
-    Shows.layer.pipe(Layer.provide(implementation), Layer.provide(Setup.layer({ database: ":memory:" })))
+    Shows.layer.pipe(
+      Layer.provide(Layer.provide(implementation, Room.layer)),
+      Layer.provide(Setup.layer({ database: ":memory:" }))
+    )
   )
   const own = { open: 0, writes: 0 }
   const ownRoutes = HttpRouter.add("GET", "/own/:mode", (request) =>

@@ -1,4 +1,5 @@
-// The declaration and the page of the Yjs room that the manual of Sworm 0.4.0 has listed. Users run this code, so keep it as it is.
+// The declaration and the page of the Yjs room that the manual of Sworm 0.4.0 has listed. Users run this code, so
+// change it only by the changelog's upgrade steps.
 import { Result, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import * as Y from "yjs"
@@ -14,7 +15,7 @@ const update = Schema.Uint8Array.check(
 export const Doc = Room.from(
   Process.make("Doc", {
     state: Schema.Int, // the number of edits
-    protocol: [Rpc.make("Edit", { payload: { update } })],
+    protocol: [Rpc.make("Edit", { payload: { update } }).middleware(Room.Connected)],
     snapshot: { every: "call", groupCommit: true }
   }),
   {

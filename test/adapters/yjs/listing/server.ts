@@ -57,7 +57,7 @@ export const DocLayer = Docs.toLayer(Doc, {
       if (count % MERGE_EVERY === 0) yield* merge(self)
     })
   }
-})
+}).pipe(Layer.provide(Room.layer))
 export const Routes = Web.layer(Docs, DocApi, {
   path: "/docs",
   allow: () => Effect.succeed(true)
