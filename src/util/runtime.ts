@@ -7,7 +7,8 @@ import { InvalidInput } from "../SwormError.ts"
 
 /** The oldest supported versions. `test/package/oldestRuntimes.real.test.ts` follows the README on each of them. */
 export const MINIMUM_VERSIONS = {
-  Deno: "2.9",
+  // The SQLite of Deno 2.9.0 has the WAL-reset bug, which can corrupt a file that two nodes share.
+  Deno: "2.9.1",
   // TLS between nodes fails on the first releases of Bun 1.4.
   Bun: "1.4.4",
   // Node 26.0 is untested.
@@ -31,7 +32,7 @@ export interface RuntimeProcess {
 /** Returns the global `process`, which browsers lack. */
 export const currentProcess = (): RuntimeProcess | undefined => (globalThis as { process?: RuntimeProcess }).process
 
-/** Describes the supported versions of a runtime, as in "Deno 2.9 or later". */
+/** Describes the supported versions of a runtime, as in "Deno 2.9.1 or later". */
 export const supportedVersionsOf = (name: RuntimeName): string => `${name} ${MINIMUM_VERSIONS[name]} or later`
 
 const numbersOf = (version: string): ReadonlyArray<number> => version.split(".").map((part) => parseInt(part))

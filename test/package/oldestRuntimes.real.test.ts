@@ -40,6 +40,17 @@ for (const { install, name, need: withOldestRuntime, version } of oldestRuntimes
       assert.match(inProject(commands.test), /\b1 pass|\bpass 1\b/)
     }, timeout_ms)
 
+    it("has a SQLite without the WAL-reset bug, which can corrupt a file that two nodes share", () => {
+      const program = `
+        const { Database, DatabaseSync = Database } = await import("${name === "bun" ? "bun" : "node"}:sqlite")
+        console.log(new DatabaseSync(":memory:").prepare("SELECT sqlite_version() AS version").get().version)`
+      writeFiles(project, [["sqlite.mjs", program]])
+      const sqlite = sh(project, commands.run.replace("main.ts", "sqlite.mjs"), folder).trim()
+      assert.match(sqlite, /^3\.\d+\.\d+$/)
+      // The first version with the fix is named at https://sqlite.org/wal.html#walresetbug.
+      assert.isAtLeast(sqlite.localeCompare("3.51.3", "en", { numeric: true }), 0, `SQLite ${sqlite}`)
+    }, timeout_ms)
+
     it("counts in two terminals, through kill -9 and Ctrl+C", async () => {
       await assertRunsInTwoTerminals(project, commands.run, `${folder}${delimiter}${process.env["PATH"]}`)
     }, timeout_ms)

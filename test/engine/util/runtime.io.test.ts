@@ -18,7 +18,7 @@ const messageFor = (versions: NonNullable<RuntimeProcess["versions"]>): string |
   runtimeErrorOf({ versions, getBuiltinModule: () => ({}) })?.message
 
 it.each([
-  ["deno", ["2.9.0", "2.10.0", "3.0.0"], ["1.46.3", "2.0.0", "2.8.3"]],
+  ["deno", ["2.9.1", "2.10.0", "3.0.0"], ["1.46.3", "2.0.0", "2.8.3", "2.9.0"]],
   ["bun", ["1.4.4", "1.4.4-canary.1", "1.10.1", "1.5.0", "2.0.0"], ["1.2.0", "1.3.14", "1.4.3"]],
   ["node", ["26.1.0", "26.10.0", "27.0.0"], ["20.19.0", "22.22.0", "24.21.0", "25.9.0", "26.0.0"]]
 ])("compares the versions of %s by their numbers", (name, supported, unsupported) => {
@@ -29,7 +29,7 @@ it.each([
 it("names the runtime, its version, the minimum and the remedy", () => {
   assert.strictEqual(
     messageFor({ deno: "2.6.8", node: "24.2.0" }),
-    'Invalid runtime: Deno 2.6.8 is not supported. Sworm needs Deno 2.9 or later. Run "deno upgrade", or use a newer image'
+    'Invalid runtime: Deno 2.6.8 is not supported. Sworm needs Deno 2.9.1 or later. Run "deno upgrade", or use a newer image'
   )
 })
 
