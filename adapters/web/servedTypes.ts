@@ -27,6 +27,7 @@ import type { ServedExtension } from "./extensions.ts"
 import type { ListFilter } from "./listNames.ts"
 import { makeLookupLimit } from "./lookupLimit.ts"
 import { ClientRateLimits, type RateBudget, type RateLimitOptions } from "./rateLimits.ts"
+import { SeenAttempts } from "./resentRequests.ts"
 import { CurrentNodes } from "./servedNodes.ts"
 import { CurrentShutdown } from "./serverShutdown.ts"
 
@@ -131,6 +132,7 @@ export interface ServedCalls {
   readonly rejectsConnection: () => CallError | undefined
   /** The tags of the requests whose response is a stream. */
   readonly streamTags: ReadonlySet<string>
+  readonly seenAttempts: SeenAttempts
   /** The largest `maxBytes` of all process types at this path. */
   readonly maxBytes: number
   /** Returns the `maxBytes` of the process type to which a parsed message is addressed. */
@@ -232,6 +234,7 @@ export const serveCalls = <Self>(
     return {
       connections,
       streamTags,
+      seenAttempts: new SeenAttempts(),
       maxBytes,
       maxBytesOf,
       rejectsConnection: () => firstSworm && rejectsConnection(firstSworm)
