@@ -1,5 +1,5 @@
 /** Serves routes inside a server that the program already has, and drains their requests when the scope closes. */
-import { Effect, Latch, type Layer, type Scope, Stream } from "effect"
+import { Cause, Effect, Latch, type Layer, type Scope, Stream } from "effect"
 import { HttpEffect, HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
 import { forkInScope } from "../../src/util/effect/forkInScope.ts"
 import { throttledWarnings } from "../../src/util/log.ts"
@@ -34,12 +34,16 @@ const CLOSED_RESPONSE = HttpServerResponse.jsonUnsafe(
 const lastResponse = (request: HttpRequest): HttpResponse =>
   HttpServerResponse.setHeader(notServingResponse(request), "connection", "close")
 
+const FAIL_BODY = /* @__PURE__ */ Effect.failSync(() =>
+  new Cause.TimeoutError("The server has shut down before this response was complete. Repeat the request")
+)
+
 /**
- * Ends a streamed body when the handler closes, so that the client sees a broken connection rather than an interrupted
- * call. Only a fetch handler needs this function, because it can't cut its connection.
+ * Fails a streamed body when the handler closes, so that the client sees a broken connection rather than an interrupted
+ * call or a complete download. Only a fetch handler needs this function, because it can't cut its connection.
  */
 const untilClosed = (response: HttpResponse, closeLatch: Latch.Latch): HttpResponse =>
-  mapStreamedBody(response, (chunks) => Stream.takeWhile(chunks, () => !closeLatch.isOpen()))
+  mapStreamedBody(response, (chunks) => Stream.tap(chunks, () => closeLatch.isOpen() ? FAIL_BODY : Effect.void))
 
 /**
  * Replaces a response whose status or headers are invalid with a 500. Effect's fetch handler would never settle its
