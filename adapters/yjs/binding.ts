@@ -8,7 +8,7 @@ import type * as Remote from "../remote/mod.ts"
 import * as Room from "../room/mod.ts"
 import { shareAwareness } from "./awareness.ts"
 import { Downloads } from "./downloads.ts"
-import { DocumentTooLarge, InvalidUpdate, ReadOnly, UserChanged } from "./errors.ts"
+import { DocumentReplaced, DocumentTooLarge, InvalidUpdate, ReadOnly, UserChanged } from "./errors.ts"
 import { type DocumentClient, type DocumentFailure, type DocumentStore, newJoinPayload } from "./protocol.ts"
 import { UnsavedEdits } from "./unsavedEdits.ts"
 
@@ -40,7 +40,7 @@ export interface BindingSnapshot<out E> {
   readonly error: E | undefined
   /**
    * `"connecting"` until the document has loaded, and then `"live"` or `"reconnecting"`. A binding is `"ended"` only after
-   * a change of the user, or after you have closed the binding or its client. An ended binding never continues.
+   * `UserChanged` or `DocumentReplaced`, or after you have closed the binding or its client. An ended binding never continues.
    */
   readonly connection: Remote.ViewSnapshot<never, never>["connection"]
 }
@@ -183,7 +183,7 @@ class DocumentBinding {
       this.#onChange()
     }
     while (this.#canSave) {
-      if (!await call.Save({ user: downloads.header!.user, ...edits.nextRequest() })) {
+      if (!await call.Save({ user: downloads.header!.user, lineage: downloads.lineage, ...edits.nextRequest() })) {
         downloads.isLoadDue = true
         return false
       }
@@ -197,7 +197,7 @@ class DocumentBinding {
   #onFailure(error: unknown): false {
     if (this.#hasEnded) return false
     this.#error = error
-    if (error instanceof UserChanged) this.#end(error)
+    if (error instanceof UserChanged || error instanceof DocumentReplaced) this.#end(error)
     else if (error instanceof Room.NotConnected) this.#room.retry()
     // An update can conflict with stored items that use its ids. The difference after a load leaves those ids out.
     else if (error instanceof InvalidUpdate) this.#downloads.isLoadDue = true

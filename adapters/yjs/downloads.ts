@@ -1,7 +1,7 @@
 /** Brings the stored edits of a document into a `Y.Doc`, from events and from the responses to `Load`. */
 import * as Y from "yjs"
-import { UserChanged } from "./errors.ts"
-import { type DocumentCalls, isLoadEvent, joinParts, type LoadHeader } from "./protocol.ts"
+import { DocumentReplaced, UserChanged } from "./errors.ts"
+import { areDifferentDocuments, type DocumentCalls, isLoadEvent, joinParts, type LoadHeader } from "./protocol.ts"
 import { applyExactly, watchHeldBack } from "./updates.ts"
 
 /** A state vector with this many clients fits into a message. The edits of further clients are downloaded again. */
@@ -19,6 +19,8 @@ export class Downloads {
   isLoadDue = true
   /** The header of the latest load, or `undefined` before the first load has finished. */
   header: LoadHeader | undefined
+  /** The lineage of the stored document to which the `Y.Doc` belongs. The first load decides. */
+  lineage: number | undefined
   readonly #name: string
   readonly #doc: Y.Doc
   readonly #origin: object
@@ -67,6 +69,8 @@ export class Downloads {
       const [header, ...parts] = elements as [LoadHeader, ...Array<Uint8Array>]
       this.#user ??= (header.hasOwner ? this.#userOfClient : undefined) ?? header.user
       if (header.user !== this.#user) throw new UserChanged({ name: this.#name })
+      if (areDifferentDocuments(this.lineage, header.lineage)) throw new DocumentReplaced({ name: this.#name })
+      this.lineage ??= header.lineage
       const bytes = joinParts(parts)
       this.#apply(bytes.subarray(header.snapshotBytes), header)
       this.header = header

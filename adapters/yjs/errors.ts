@@ -63,3 +63,13 @@ export class UserChanged extends UserChangedBase {
     return `The login has changed, so edits of "${this.name}" are no longer saved. Bind a new Y.Doc for the new user`
   }
 }
+
+const DocumentReplacedBase: ErrorClass<DocumentReplaced, "DocumentReplaced", { readonly name: Schema.String }> =
+  TaggedError<DocumentReplaced>()("DocumentReplaced", { name: Schema.String })
+
+/** The binding has ended, because its document was deleted, and the name now belongs to a new document. */
+export class DocumentReplaced extends DocumentReplacedBase {
+  override get message(): string {
+    return `The document "${this.name}" was deleted and created again. Bind a new Y.Doc to open the new document`
+  }
+}

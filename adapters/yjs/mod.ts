@@ -19,7 +19,7 @@ export {
   expose,
   room
 } from "./definition.ts"
-export { DocumentTooLarge, InvalidUpdate, ReadOnly, UserChanged } from "./errors.ts"
+export { DocumentReplaced, DocumentTooLarge, InvalidUpdate, ReadOnly, UserChanged } from "./errors.ts"
 export { type DocumentAccess, type DocumentImplementation, type DocumentOptions, implement } from "./implement.ts"
 export type { DocumentClient, DocumentFailure } from "./protocol.ts"
 export { edit, type EditOptions, read } from "./serverCalls.ts"

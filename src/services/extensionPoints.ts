@@ -39,6 +39,7 @@ export { type ErrorClass, TaggedError } from "../util/effect/taggedError.ts"
 // ---- for rooms and Yjs documents
 
 export { lacksKeyScope } from "../process/definition/annotations.ts"
+export { continuityOf } from "../model/hosted/continuityOf.ts"
 export { describeCollectionAs } from "../model/hosted/declaredCollections.ts"
 export {
   Hidden,
