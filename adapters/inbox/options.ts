@@ -1,7 +1,7 @@
 /** The options of an inbox and of a message, with their checks. */
 import { type DateTime, Duration, Option } from "effect"
 import { SwormError } from "../../mod.ts"
-import { checkedOptions } from "../../src/services/extensionPoints.ts"
+import { checkedOptions, rejectCalendarUnits } from "../../src/services/extensionPoints.ts"
 import { epochMillisOf } from "./dueTime.ts"
 
 const DAY_MS = 86_400_000
@@ -68,6 +68,7 @@ const millisOf = (input: Duration.Input = DAY_MS): number =>
 /** Throws `InvalidInput` for an unknown or invalid option. */
 export const settingsOf = (options: InboxOptions): InboxSettings => {
   checkedOptions("Inbox.of", { retryFor: {}, rememberIds: {}, capacity: {} }, options)
+  for (const name of ["retryFor", "rememberIds"] as const) rejectCalendarUnits(`${name} of Inbox.of`, options[name])
   const [retryForMs, rememberIdsMs] = [millisOf(options.retryFor), millisOf(options.rememberIds)]
   const { capacity = 100_000 } = options
   if (!(retryForMs >= 0)) throw invalidOption("retryFor of Inbox.of", 'a time of at least 0, like "1 day"')

@@ -2,7 +2,7 @@
 import { Duration, type Effect, Option, Schema } from "effect"
 import type { Rpc } from "effect/rpc"
 import { SwormError, type Versions } from "../../mod.ts"
-import { checkedOptions } from "../../src/services/extensionPoints.ts"
+import { checkedOptions, rejectCalendarUnits } from "../../src/services/extensionPoints.ts"
 
 /** A `Schema.Struct` with any fields. */
 export type AnyStruct = Schema.Top & { readonly fields: Schema.Struct.Fields }
@@ -172,6 +172,7 @@ export const settingsOf = (typeName: string, options: object): RoomSettings => {
       "join has middleware, so give an effect that returns the id of the user whom that middleware provides"
     )
   }
+  rejectCalendarUnits("grace", grace)
   const graceMs = Option.match(Duration.fromInput(grace), { onNone: () => NaN, onSome: Duration.toMillis })
   if (!(graceMs >= MIN_GRACE_MS && graceMs < Infinity)) reject("grace", "give a finite duration of at least 1 second")
   const limits = Object.entries(LIMITS).map(([option, [defaultValue, maximum]]) => {

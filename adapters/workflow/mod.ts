@@ -42,7 +42,7 @@ import { Context, Duration, Effect, Layer, Option } from "effect"
 import { PersistedQueue } from "effect/persistence"
 import { WorkflowEngine } from "effect/workflow"
 import { type Placement, type Sworm, SwormError } from "../../mod.ts"
-import { checkedOptions } from "../../src/services/extensionPoints.ts"
+import { checkedOptions, rejectCalendarUnits } from "../../src/services/extensionPoints.ts"
 import { type HostSettings, makeEngine } from "./engine.ts"
 import { Executions, makeExecutions } from "./Executions.ts"
 import { Retrier } from "./retry.ts"
@@ -92,12 +92,14 @@ export type QueueServices = PersistedQueue.PersistedQueueFactory | PersistedQueu
  */
 const MIN_RETENTION_MS = 60_000
 
-const millisOf = (option: string, duration: Duration.Input, minMs: number): Effect.Effect<number> => {
-  const millis = Option.match(Duration.fromInput(duration), { onNone: () => NaN, onSome: Duration.toMillis })
-  if (millis >= minMs && !Number.isNaN(duration)) return Effect.succeed(millis)
-  const detail = `${String(duration)}: give a duration of at least ${minMs / 1000} seconds, such as "5 minutes"`
-  return Effect.die(new SwormError.InvalidInput({ what: option, detail }))
-}
+const millisOf = (option: string, duration: Duration.Input, minMs: number): Effect.Effect<number> =>
+  Effect.suspend(() => {
+    rejectCalendarUnits(option, duration)
+    const millis = Option.match(Duration.fromInput(duration), { onNone: () => NaN, onSome: Duration.toMillis })
+    if (millis >= minMs && !Number.isNaN(duration)) return Effect.succeed(millis)
+    const detail = `${String(duration)}: give a duration of at least ${minMs / 1000} seconds, such as "5 minutes"`
+    return Effect.die(new SwormError.InvalidInput({ what: option, detail }))
+  })
 
 const makeEngineLayer = (
   settings: Effect.Effect<HostSettings | undefined>

@@ -6,6 +6,7 @@
 // ---- for all
 
 export { checkedOptions } from "../util/options/checks.ts"
+export { rejectCalendarUnits } from "../util/time/durations.ts"
 
 // ---- for inboxes and projections
 

@@ -4,6 +4,7 @@
  * would never apply, or a wait never end.
  */
 import { Duration, Option } from "effect"
+import { CALENDAR_UNITS_ADVICE, hasCalendarUnits } from "../time/durations.ts"
 import { isPlainObject } from "./optionMistakes.ts"
 
 /** The rule that says which values a numeric option accepts. */
@@ -83,6 +84,7 @@ export const rangeMistakes = (
   Object.entries(rules).flatMap(([name, rule]) => {
     const input: unknown = Object(options)[name]
     if (input === undefined || input === null || rule.words?.includes(input) === true) return []
+    if (hasCalendarUnits(input)) return `Option ${parentPath}${name} of ${owner} is invalid: ${CALENDAR_UNITS_ADVICE}`
     const value = valueOf(input, rule)
     return rule.accepts(value)
       ? []
