@@ -8,6 +8,7 @@ import { primaryKeyProbe } from "../process/definition/annotations.ts"
 import { InvalidInput } from "../SwormError.ts"
 import { asyncContextProbe } from "../util/effect/denoInternals.ts"
 import {
+  childFibersProbe,
   contextMapProbe,
   effectIteratorProbe,
   exitPrototypeProbe,
@@ -55,6 +56,7 @@ export const NODE_RELIANCES: Readonly<Record<string, Reliance>> = {
     probe: interruptibleProbe,
     consequence: "A failed stream can change its state until the stream ends, and a nested call may outlive its caller"
   },
+  "child fibers": { probe: childFibersProbe, consequence: "The turns of processes with sends are slower" },
   "client middleware": {
     probe: clientMiddlewareProbe,
     consequence: "Calls of messages with a middleware fail, and web clients send calls without their middleware"

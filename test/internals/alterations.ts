@@ -60,6 +60,11 @@ export const ALTERATIONS: ReadonlyArray<Alteration> = [
     probes: ["interruptible flag"]
   },
   {
+    title: "renames the children of a fiber, calls work",
+    edits: [["", /\b_children\b/g, "_forks"]],
+    probes: ["child fibers"]
+  },
+  {
     title: "changes the key of client middleware, a call that needs the middleware is not sent",
     edits: [["rpc/", /\/Client`/g, "/ClientSide`"]],
     probes: ["client middleware"],

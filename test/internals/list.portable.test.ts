@@ -28,7 +28,7 @@ const allCode = sources.map(({ code }) => code).join("\n")
 
 /** Each sign of a reliance, with the probes that cover its uses. `scripts/architecture.ts` restricts further signs. */
 const SIGNS: ReadonlyArray<readonly [what: string, sign: RegExp, probes: ReadonlyArray<string>]> = [
-  ["a private field", /(\.|\["|readonly )_(?!tag\b)[a-z]/, ["finalizers", "Yjs fields"]],
+  ["a private field", /(\.|\["|readonly )_(?!tag\b)[a-z]/, ["finalizers", "child fibers", "Yjs fields"]],
   ["a cast of a fiber", /([fF]iber|getCurrent\(\))!? as (?!Fiber\.)|Fiber<.*> & \{/, ["finalizers", "step counter"]],
   ["a replaced method of a fiber", /Object\.assign\(\w*[fF]iber\b/, ["interruptions"]],
   ["the prototype of a schema", /Schema as \{ readonly prototype/, ["primary keys"]],

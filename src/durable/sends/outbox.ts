@@ -7,6 +7,7 @@ import { Effect, Exit, Fiber } from "effect"
 import type { DoneQuery, Pin, Return } from "../../messaging/calls/storedSendMessages.ts"
 import { decodeSpan } from "../../process/load/tracing.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
+import { withForkedSends } from "../../process/state/forkedSends.ts"
 import { withIndexCheck } from "../../process/state/indexKeyCheck.ts"
 import type { Turn, Writer } from "../../process/state/processImage.ts"
 import { checkUnknownFields } from "../../process/messages/unknownFields.ts"
@@ -303,7 +304,7 @@ export class Outbox {
     this.#returningTurns.add(turn)
     return new TurnSteps(process, turn).run(() => {
       process.image.changeLedger((ledger) => Rules.withoutReturned(ledger, send))
-      const handled = withIndexCheck(process, returned())
+      const handled = withIndexCheck(process, withForkedSends(process, returned()))
       const span = decodeSpan(send.span)
       return span === undefined ? handled : Effect.withParentSpan(handled, span)
     }, (exit) => {

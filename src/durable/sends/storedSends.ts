@@ -233,7 +233,11 @@ export class StoredSends implements SendsOwner<LocalProcess> {
   // ---- turns
 
   send(process: LocalProcess, request: SendArguments): Effect.Effect<void> {
+    let builder = process.image.history.turns.at(-1)
+    builder?.countUnstartedSends(1)
     return Effect.withFiber((fiber) => {
+      builder?.countUnstartedSends(-1)
+      builder = undefined
       const writer = fiber.getRef(CurrentWriter)
       // The send is ignored if the handler or stream that makes it may no longer change the process. The attempt is
       // still recorded, because a stream that has lost a change has to fail.

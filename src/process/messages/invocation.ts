@@ -14,6 +14,7 @@ import type { ProcessCode } from "../lifecycle/processCode.ts"
 import { inHandlerSpan } from "../load/tracing.ts"
 import type { OwnerOf } from "../owner.ts"
 import { runReadOnlyHandler } from "../state/collectionReaders.ts"
+import { withForkedSends } from "../state/forkedSends.ts"
 import { withIndexCheck } from "../state/indexKeyCheck.ts"
 import { stateToRead } from "../state/stateMisuseChecks.ts"
 import type { TimerScheduler } from "../timers/timerScheduler.ts"
@@ -92,6 +93,9 @@ const callWatchedHandler = (process: InvokedProcess, envelope: Envelope): Invoca
   return envelope.turn === undefined ? handled : envelope.turn.watch(handled)
 }
 
+const asCodeOfTurn = (process: InvokedProcess, code: InvocationEffect): InvocationEffect =>
+  withIndexCheck(process, withForkedSends(process, code))
+
 const callHandler = (process: InvokedProcess, envelope: Envelope): InvocationEffect => {
   const { message, payload, timer } = envelope
   const handler = process.type.implementation!.handlers[message.tag]
@@ -100,7 +104,7 @@ const callHandler = (process: InvokedProcess, envelope: Envelope): InvocationEff
       return process.owner.sends?.handle(process, envelope) ??
         callError(process, "NotRegistered", "the name is adopted")
     }
-    if (message === ExplicitCommit) return withIndexCheck(process, (payload as () => InvocationEffect)())
+    if (message === ExplicitCommit) return asCodeOfTurn(process, (payload as () => InvocationEffect)())
     const detail = whyUnknownMessage(process.type.name, message.type, labelOf(message))
     return rejectInTurn(envelope, notRun(process.name, "UnknownMessage", detail))
   }
@@ -109,7 +113,7 @@ const callHandler = (process: InvokedProcess, envelope: Envelope): InvocationEff
     return handleOnce(
       process,
       envelope,
-      () => withIndexCheck(process, handlerEffect(message, handler(payload, process.self)))
+      () => asCodeOfTurn(process, handlerEffect(message, handler(payload, process.self)))
     )
   }
   // The usual message has no precondition, and needs no closure.
@@ -129,5 +133,5 @@ const callUnkeyedHandler = (
   const result = handler(payload, self)
   if (message.isStream) return Exit.succeed(handlerStream(message, result))
   const effect = handlerEffect(message, result)
-  return message.isRead === true ? effect : withIndexCheck(process, effect)
+  return message.isRead === true ? effect : asCodeOfTurn(process, effect)
 }

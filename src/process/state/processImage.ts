@@ -894,6 +894,8 @@ export class Turn extends Writer {
   #isHalfDone = false
   #recordHalfDone: (() => void) | undefined
   #unrepeatableCalls: number | undefined
+  /** The number of sends that the handler has built, but that haven't run. */
+  #unstartedSends = 0
 
   constructor(image: ProcessImage, name: string) {
     super(image)
@@ -962,6 +964,17 @@ export class Turn extends Writer {
    */
   markResponseRemembered(): void {
     this.#phase = "answered"
+  }
+
+  countUnstartedSends(change: 1 | -1): void {
+    this.#unstartedSends = Math.max(0, this.#unstartedSends + change)
+  }
+
+  /** Returns and resets the number of unstarted sends, since the turn of a delivery runs several handlers. */
+  takeUnstartedSends(): number {
+    const count = this.#unstartedSends
+    this.#unstartedSends = 0
+    return count
   }
 
   /** Called when the turn ends, even if a middleware has ended it without running the handler. */

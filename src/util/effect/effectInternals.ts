@@ -265,6 +265,19 @@ export const interruptibleProbe: Probe = /* @__PURE__ */ new Probe(() => {
  */
 export const isUninterruptible = (): boolean => !interruptibleProbe.passes || interruptibleFlag() === false
 
+const childCount = (): number | undefined =>
+  (Fiber.getCurrent() as { readonly _children?: ReadonlySet<unknown> } | undefined)?._children?.size
+
+/** Tests that a fiber's private field lists the fibers that it has forked as children. */
+export const childFibersProbe: Probe = /* @__PURE__ */ new Probe(() => {
+  let count: number | undefined
+  Effect.runFork(Effect.map(Effect.forkChild(Effect.void), () => count = childCount()))
+  return count === 1
+})
+
+/** Whether the running fiber has a child that hasn't ended. If the probe fails, every fiber may have one. */
+export const mayHaveChildren = (): boolean => !childFibersProbe.passes || (childCount() ?? 0) > 0
+
 // ---- client middleware
 
 export type OutgoingRequest = RpcMessage.Request<Rpc.Any>

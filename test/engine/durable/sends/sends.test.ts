@@ -99,6 +99,21 @@ describe("a send", () => {
     assert.deepStrictEqual(bank.ledger(ADA).pending, [])
   })
 
+  it("is not lost from a turn that commits if the handler forks the send and ends", async () => {
+    const bank = await openAlone()
+    const forks: Record<string, (send: () => Effect.Effect<void>) => Effect.Effect<unknown>> = {
+      child: (send) => Effect.forkChild(send()),
+      function: (send) => Effect.forkChild(Effect.suspend(send)),
+      detached: (send) => Effect.forkDetach(send())
+    }
+    for (const [kind, fork] of Object.entries(forks)) {
+      bank.code.set("fork", ({ send }) => fork(() => send(Account, BO, "Do", { steps: [`+${kind}`] })))
+      await bank.do("a", ADA, `+${kind}`, "code fork")
+    }
+    await bank.settled([ADA])
+    for (const name of [ADA, BO]) assert.deepStrictEqual(await bank.lines("a", name), Object.keys(forks))
+  })
+
   it("is rejected from a fiber that has outlived its handler", async () => {
     const bank = await openAlone()
     let text: string | undefined
