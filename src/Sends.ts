@@ -150,9 +150,8 @@ type ReturnedMessage<Type, Key, Message extends Rpc.Any> = Message extends unkno
       /** The reason in words. */
       readonly detail: string
       /**
-       * Whether the sender has called `stop`, or is being unregistered, so that its state is about to be deleted. In
-       * that case, pass a refund on with another send, because a change of the state would be lost and reported as
-       * `SendsDropped`.
+       * Whether the sender has called `stop`, or is being unregistered, so that its state is about to be deleted. A
+       * change of the state then cancels the deletion, unless the hook also sends or runs `self.stop`.
        */
       readonly isEnding: boolean
     }

@@ -208,7 +208,7 @@ export type CallCode =
   | "Reentrant"
   /** The payload, the response or the error does not match its schema. */
   | "Encoding"
-  /** The idempotency key was already used with a different payload. */
+  /** A call with this idempotency key was already executed: with a different payload, or by a process that has stopped. */
   | "KeyReused"
   /** The process type has no such message. */
   | "UnknownMessage"
@@ -283,7 +283,7 @@ const meanings: Readonly<Record<CallCode, string>> = {
   Stopped: "the process ended before it handled the call",
   Reentrant: "the process waits for this call itself. Cast instead, or declare the process type reentrant",
   Encoding: "payload, reply or error does not fit its schema",
-  KeyReused: "its key was used before with another payload",
+  KeyReused: "its key was used before",
   UnknownMessage: "the process type has no such message",
   Forbidden: "this node is a visitor that may not call the process"
 }

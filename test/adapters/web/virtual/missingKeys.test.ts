@@ -15,12 +15,12 @@ const Till = Process.make("Till", { protocol: [Pay] })
 const TillApi = Remote.expose(Till, ["Pay"])
 class Tills extends Sworm.Service<Tills>()("Tills", { processes: [Till] }) {}
 
-describe.for(protocols)("over %s, a call whose response is lost", (protocol) => {
-  for (const [key, outcome] of [["order-1", "paid"], [undefined, "may have run"]]) {
-    itVirtual(`runs once, and has the outcome "${outcome}" with the key ${key}`, () =>
+describe.for(protocols)("over %s, a call whose connection breaks", (protocol) => {
+  for (const [key, outcome, attempts] of [["order-1", "paid", 2], [undefined, "may have run", 1]] as const) {
+    itVirtual(`has the outcome "${outcome}" with the key ${key}`, () =>
       Effect.gen(function* () {
         let runs = 0
-        const handlers = { Pay: () => Effect.uninterruptible(Effect.suspend(() => (runs++, Effect.sleep(500)))) }
+        const handlers = { Pay: () => Effect.suspend(() => (runs++, Effect.sleep(500))) }
         const TillLayer = Tills.toLayer(Till, { init: () => Effect.void, handlers })
         const tills = Context.get(yield* Layer.build(Layer.provide(Tills.layer, [TillLayer, Memory.layer])), Tills)
         yield* tills.register("a", Till, {})
@@ -31,7 +31,7 @@ describe.for(protocols)("over %s, a call whose response is lost", (protocol) => 
         yield* until(() => runs === 1)
         wire.cut()
         const result = yield* Effect.match(Fiber.join(call), { onSuccess: () => "paid", onFailure: reasonOf })
-        expect([result, runs]).toEqual([outcome, 1])
+        expect([result, runs]).toEqual([outcome, attempts])
       }))
   }
 })
