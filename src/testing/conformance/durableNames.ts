@@ -105,8 +105,10 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* fails(fixture.read(y, `alias of ${name}`), { code: "NotRegistered" }, "a call to its alias")
         yield* equal(fixture.eventLog.count("acquired", name), 1, "its starts")
         yield* fixture.register(y, name)
-        yield* equal(yield* fixture.write(x, name, "second"), 1, "the answer to a key of the last registration")
+        yield* equal(yield* fixture.write(x, name, "third"), 1, "the length of the new journal")
       }
+      yield* equal(yield* fixture.write(x, "unregistered@a", "second"), 2, "a key that unregister has erased")
+      yield* fails(fixture.write(x, "stopped@b", "second"), { code: "KeyReused" }, "a key of the stopped process")
     },
     { needs: ["kill"] }
   ),

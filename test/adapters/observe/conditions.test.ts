@@ -45,7 +45,7 @@ describe("failing calls", () => {
 it("a periodic timer is reported if it keeps failing, or can't be read", () => {
   const process = {}
   const timer = (id: string) => ({ id, atMs: 0, everyMs: 1000 }) as Timer
-  for (let tries = 0; tries < FAST_RETRY_COUNT; tries++) countFailure(process, timer("dies"), 0, true)
+  for (let tries = 0; tries < FAST_RETRY_COUNT; tries++) countFailure(process, timer("dies"), 0)
   suspend(process, timer("unknown"), 0)
   assert.deepStrictEqual(stuckTimersOf(process), [{ id: "dies", hasFailed: true }, { id: "unknown", hasFailed: false }])
 })

@@ -155,7 +155,7 @@ itAlone("A cast doesn't share its payload, and Schema.Any passes only what isn't
   cycle.push(cycle)
   for (const value of [{ run: () => "done" }, [new AbortController()], cycle]) {
     yield* club.Keep({ value })
-    expect(yield* club.Kept()).toBe(value)
+    expect(yield* club.Kept() as Effect.Effect<unknown, unknown>).toBe(value)
   }
   const data = { at: new Date(1), bytes: Uint8Array.of(1), list: [{}] }
   yield* clubs.cast(Club, "chess", "Keep", { value: data })

@@ -3,7 +3,7 @@ import { expect, it } from "@effect/vitest"
 import { Effect, HashSet, Layer, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
-import { type Cluster, TestCluster } from "@sworm/sworm/testing"
+import { TestCluster } from "@sworm/sworm/testing"
 import { outcomeOf } from "./tills.ts"
 
 const shopWith = (fields: Schema.Struct.Fields) => {
@@ -16,8 +16,8 @@ const shopWith = (fields: Schema.Struct.Fields) => {
     init: () => Effect.succeed(null),
     handlers: { Order: ({ key }) => Effect.sync(() => executed.has(key) ? "again" : (executed.add(key), "first")) }
   })
-  const order = (cluster: Cluster<never>, key: string, values: object) =>
-    outcomeOf((cluster as Cluster<Shops>).client(Shops).ensure(Shop, "one", {}).Order({ key, ...values }))
+  const order = (cluster: TestCluster.Cluster<never>, key: string, values: object) =>
+    outcomeOf((cluster as TestCluster.Cluster<Shops>).client(Shops).ensure(Shop, "one", {}).Order({ key, ...values }))
   return { Live: Layer.provide(Shops.layer, ShopLayer), executed, order }
 }
 

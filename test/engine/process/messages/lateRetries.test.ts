@@ -1,12 +1,12 @@
 // By default, a durable process remembers each idempotency key for a day.
 import { expect, it } from "@effect/vitest"
 import { type Duration, Effect } from "effect"
-import { type Cluster, TestCluster } from "@sworm/sworm/testing"
+import { TestCluster } from "@sworm/sworm/testing"
 import { ResponseCache } from "../../../../src/protocol/rules/responseCache.ts"
 import { makeTills } from "./tills.ts"
 
 /** Lets time pass while no node runs, which takes no simulated work. */
-const restartAfter = (cluster: Cluster<never>, pause: Duration.Input): Effect.Effect<void> =>
+const restartAfter = (cluster: TestCluster.Cluster<never>, pause: Duration.Input): Effect.Effect<void> =>
   Effect.all([cluster.stop("a"), cluster.advance(pause), cluster.add("a")], { discard: true })
 
 it.each<[string, boolean, Duration.Input | undefined, string]>([

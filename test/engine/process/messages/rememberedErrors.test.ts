@@ -33,7 +33,7 @@ const steps: Record<string, readonly [Step, runs: number]> = {
   "has called nobody": [(quotas) => quotas.client(Quota, "nobody").Use(), 2],
   "has crashed its callee": [(quotas) => quotas.client(Quota, "quota").Crash(), 2],
   "has called": [(quotas) => quotas.client(Quota, "quota").Use(), 1],
-  "has cast": [(quotas) => quotas.client(Quota, "quota").Use(undefined, { discard: true }), 1],
+  "has cast": [(quotas) => quotas.cast(Quota, "quota", "Use"), 1],
   "has changed the state": [(_, state) => Ref.set(state, [1]), 1],
   "has changed the state in place": [(_, state) => Effect.map(Ref.get(state), (list) => list.push(1)), 1]
 }
