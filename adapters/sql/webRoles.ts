@@ -12,7 +12,7 @@ import type { SqlRows } from "./database.ts"
  *
  * - `web` has `anon`, `authenticated`, PostgREST's login `authenticator`, and each role of which one of these is a member.
  *   The role 0 is `PUBLIC`.
- * - `needed` has the roles through which this node reaches the tables. `authenticator` may become one of them, or a superuser,
+ * - `needed` has the roles without which this node may not reach the tables. `authenticator` may become one of them, or a superuser,
  *   as hosted services arrange for their administrative keys.
  * - A web role also reaches the tables without any grant, as a member of their owner or of a role that may access all data.
  */
@@ -23,9 +23,10 @@ export const webGrantsSql = (placeholder: string): string =>
       JOIN pg_class ON pg_class.oid = to_regclass(name)
     ), needed AS (
       SELECT pg_roles.oid FROM pg_roles, tables
-      WHERE rolname = current_user OR pg_roles.oid = relowner OR (
-        pg_has_role(pg_roles.oid, 'USAGE') AND NOT pg_has_role(relowner, 'USAGE')
-        AND current_user NOT IN (SELECT pg_get_userbyid(grantee) FROM aclexplode(acl)))
+      WHERE rolname = current_user OR pg_roles.oid = relowner OR (pg_has_role(pg_roles.oid, 'USAGE') AND NOT EXISTS (
+        SELECT FROM aclexplode(acl) JOIN pg_roles holder ON holder.oid = grantee, pg_roles login
+        WHERE login.rolname = 'authenticator' AND pg_has_role(grantee, 'USAGE')
+          AND (holder.rolname = current_user OR grantee = relowner OR NOT pg_has_role(login.oid, grantee, 'MEMBER'))))
     ), web (role, member) AS (
       SELECT oid, CAST(NULL AS OID) FROM pg_roles WHERE rolname IN ('anon', 'authenticated', 'authenticator')
       UNION SELECT roleid, memberships.member
