@@ -103,8 +103,8 @@ const rejectedOriginWarning = (path: string, origin: string, host = ""): string 
   "(nginx: proxy_set_header Host $http_host)"
 
 const unfilteredCookiesWarning = (path: string): string =>
-  `A WebSocket was refused at ${path}. Its client has no option user, and a middleware has seen its cookies, because the ` +
-  "middleware has rewritten its address. Give the client the option user, or let it connect to this path"
+  `A WebSocket was refused at ${path}, because its client has no option user, and a middleware may have seen its cookies. ` +
+  "Give the client the option user. Or use Web.layerServer or Web.handlers, which remove the cookies at exactly this path"
 
 /**
  * Returns a function that adds guarded routes. `path` is where the typed client connects, and `entries` is the option
@@ -162,15 +162,12 @@ export const makeGuard = Effect.fnUntraced(function* (
     const isAnonymous = origins.admitsAll && classifyPageTrust(request.headers, origins) === "anonymous" &&
       [...methodsByPattern.keys()].some((pattern) => matchesRoute(request.url, pattern))
     if (isAnonymous) return withoutCredentials(request)
-    return hasUnfollowedCookies(request) && matchesRoute(request.url, path) ? withCookiesIgnored(request) : request
+    return hasUnfollowedCookies(request) && matchesRoute(request.url, path, true)
+      ? withCookiesIgnored(request)
+      : request
   }
   const filters = yield* CurrentFilters
-  if (filters === undefined) {
-    // Another library's server has no earlier place for the filter.
-    yield* router.addGlobalMiddleware((routeEffect) =>
-      Effect.updateService(routeEffect, HttpServerRequest.HttpServerRequest, filter)
-    )
-  } else {
+  if (filters !== undefined) {
     yield* Effect.acquireRelease(
       Effect.sync(() => filters.add(filter)),
       () => Effect.sync(() => filters.delete(filter))

@@ -60,7 +60,9 @@ it("A middleware sees the cookies of a WebSocket only if its client has a user",
     return (await web.fetch(request, { upgrade: () => true })).status
   }
   const statuses = []
-  for (const path of ["/bank", `/bank?${KNOWS_USER_PARAMETER}`, "/own", "/renamed"]) statuses.push(await statusOf(path))
+  for (const path of ["/bank", `/bank?${KNOWS_USER_PARAMETER}`, "/own/bank", "/renamed"]) {
+    statuses.push(await statusOf(path))
+  }
   expect([cookies, statuses]).toEqual([[undefined, "ada", "ada", "ada"], [200, 200, 404, 403]])
 })
 

@@ -6,6 +6,7 @@ import { vi } from "vitest"
 import type * as Remote from "@sworm/sworm/remote"
 import { RESTARTING } from "../../../../adapters/remote/frames.ts"
 import type { WebSocketLike } from "../../../../adapters/remote/webSocket.ts"
+import { applyFilters, CurrentFilters, type RequestFilter } from "../../../../adapters/web/requestGuard.ts"
 import { CurrentShutdown, ServerShutdown } from "../../../../adapters/web/serverShutdown.ts"
 import { upgradable } from "./upgradable.ts"
 
@@ -27,7 +28,12 @@ export interface Server {
 export const serverOf = <R>(routes: Layer.Layer<never, never, R>) =>
   Effect.gen(function* () {
     const leaving = new ServerShutdown()
-    const app = yield* Effect.provideService(HttpRouter.toHttpEffect(routes), CurrentShutdown, leaving)
+    const filters = new Set<RequestFilter>()
+    const routed = yield* HttpRouter.toHttpEffect(routes).pipe(
+      Effect.provideService(CurrentShutdown, leaving),
+      Effect.provideService(CurrentFilters, filters)
+    )
+    const app = Effect.updateService(routed, HttpServerRequest.HttpServerRequest, (one) => applyFilters(filters, one))
     return { app, leave: leaving.finish } as Server
   })
 
