@@ -67,9 +67,9 @@ export class UserChanged extends UserChangedBase {
 const DocumentReplacedBase: ErrorClass<DocumentReplaced, "DocumentReplaced", { readonly name: Schema.String }> =
   TaggedError<DocumentReplaced>()("DocumentReplaced", { name: Schema.String })
 
-/** The binding has ended, because its document was deleted, and the name now belongs to a new document. */
+/** The binding has ended, because its document was deleted or lost, and the name now belongs to a new document. */
 export class DocumentReplaced extends DocumentReplacedBase {
   override get message(): string {
-    return `The document "${this.name}" was deleted and created again. Bind a new Y.Doc to open the new document`
+    return `The document "${this.name}" has been created again. Bind a new Y.Doc, or the same one to restore its content`
   }
 }
