@@ -20,7 +20,20 @@ const mismatch = (): never => {
 
 const isObject = (value: unknown): value is Properties => typeof value === "object" && value !== null
 
-const copyScalar: Copier = (value) => isObject(value) ? mismatch() : value
+/** Returns whether a value has the type of a scalar schema, whatever the schema's checks. */
+const guardOf = (ast: AST): (value: unknown) => boolean => {
+  switch (ast._tag) {
+    case "String":
+    case "TemplateLiteral":
+      return Predicate.isString
+    case "Number":
+      return Predicate.isNumber
+    case "Literal":
+      return (value) => value === ast.literal
+    default:
+      return Schema.is(Schema.make<Schema.Top>(withChanges(SchemaAST.toType(ast), { checks: undefined })))
+  }
+}
 
 /** Returns the copier of a schema. The function is memoized, because a recursive schema refers to itself. */
 export const copierOf: (ast: AST) => Copier = Function.memoize((ast: AST): Copier => {
@@ -44,8 +57,10 @@ export const copierOf: (ast: AST) => Copier = Function.memoize((ast: AST): Copie
       return Function.constUndefined
     case "Never":
       return mismatch
-    default:
-      return copyScalar
+    default: {
+      const fits = guardOf(ast)
+      return (value) => fits(value) ? value : mismatch()
+    }
   }
 })
 
@@ -107,13 +122,17 @@ const objectCopier = (ast: SchemaAST.Objects): Copier => {
   const isSpecial = ({ name, type }: SchemaAST.PropertySignature): boolean =>
     name in Object.prototype || mayChangePresence(type)
   if (index !== undefined || propertySignatures.some(isSpecial)) return partByPart(ast)
-  const fields = propertySignatures.map(({ name, type }) => ({ name, copy: copierOf(type) }))
+  const fields = propertySignatures.map(({ name, type }) => ({
+    name,
+    copy: copierOf(type),
+    isRequired: !SchemaAST.isOptional(type)
+  }))
   return (value) => {
     if (!isObject(value)) return mismatch()
     const result: Properties = {}
-    for (const { copy, name } of fields) {
+    for (const { copy, isRequired, name } of fields) {
       const field = value[name]
-      if (field !== undefined) result[name] = copy(field)
+      if (field !== undefined || isRequired) result[name] = copy(field)
       else if (name in value) result[name] = undefined
     }
     return result
@@ -180,7 +199,9 @@ const unionCopier = (ast: SchemaAST.Union): Copier => {
   const firstMatch = lazily(() => firstMatchingMember(members))
   const candidates = members.filter(mayAcceptObjects)
   const copyObject = candidates.length > 1 ? byTag(candidates) ?? byCodec : candidates.map(copierOf)[0] ?? mismatch
-  const copyOther = members.some(mayChangeScalars) ? byCodec : Function.identity
+  const guards = members.filter((member) => !OBJECT_TAGS.includes(member._tag)).map(guardOf)
+  const copyScalar: Copier = (value) => guards.some((fits) => fits(value)) ? value : byCodec(value)
+  const copyOther = members.some(mayChangeScalars) ? byCodec : copyScalar
   return (value) => isObject(value) ? copyObject(value) : copyOther(value)
 }
 

@@ -33,6 +33,7 @@ import { UNMEASURED } from "../../util/pacing/pacer.ts"
 import { repeatWhile } from "../../util/time/pollingLoops.ts"
 import { type CallingProcess, CurrentProcess } from "../currentProcess.ts"
 import type { InheritedState } from "../image/image.ts"
+import { checkFields } from "../state/stateMisuseChecks.ts"
 import { copyValue } from "../messages/copiedValues.ts"
 import { POLL_MS } from "../messages/explicitCommits.ts"
 import { errorForCaller } from "../messages/notRunErrors.ts"
@@ -180,7 +181,10 @@ export class ProcessCode {
   #ownCopyOf(state: unknown): unknown {
     const { type } = this.#process
     const copy = type.hasState ? copyValue(type.state, state) : undefined
-    return copy?._tag === "Success" ? copy.value : state
+    if (copy?._tag !== "Success") return state
+    // The copy lacks any undeclared field, so no snapshot would report that field.
+    checkFields(type, state)
+    return copy.value
   }
 
   #init(

@@ -78,6 +78,9 @@ const Names = Schema.Struct({ names: Schema.Json })
 const Token = Schema.Redacted(Schema.Struct({ id: Schema.String }), { disallowJsonEncode: true })
 const Adult = Schema.Struct({ age: Schema.Int })
 
+class Full extends Schema.TaggedError<Full>()("Full", { note: Schema.String }) {}
+class Banned extends Schema.TaggedError<Banned>()("Banned", { note: Schema.String }) {}
+
 const Club = Process.make("Club", {
   args: { names: Schema.Json },
   state: Schema.Struct({ members: Schema.mutable(Schema.Array(Schema.String)) }),
@@ -89,7 +92,8 @@ const Club = Process.make("Club", {
     Rpc.make("Token", { success: Token }),
     Rpc.make("Invalid", { success: Schema.Union([Schema.Struct({ name: Schema.String }), Adult]) }),
     Rpc.make("Wrong", { success: Schema.String }),
-    Rpc.make("Undeclared")
+    Rpc.make("Undeclared"),
+    Rpc.make("Lookalike", { error: Full })
   ]
 })
 class Clubs extends Sworm.Service<Clubs>()("Clubs", { processes: [Club], metadata: Names }) {}
@@ -106,7 +110,8 @@ const ClubLayer = Clubs.toLayer(Club, {
     Token: () => Effect.succeed(Redacted.make({ id: "one", secret: "s3cret" })),
     Invalid: () => Effect.succeed({ age: 1.5, secret: "s3cret" }),
     Wrong: () => Effect.succeed({ secret: "s3cret" } as never),
-    Undeclared: () => Effect.fail({ secret: "s3cret" } as never)
+    Undeclared: () => Effect.fail({ secret: "s3cret" } as never),
+    Lookalike: () => Effect.fail(new Banned({ note: "s3cret" }) as never)
   }
 })
 
@@ -171,10 +176,15 @@ itAlone("A value that only a local call can return has no undeclared fields eith
 
 itAlone("A response or an error without the structure of its schema fails, as on another node", function* (clubs) {
   const club = clubs.ensure(Club, "chess", { names: [] })
-  const errors = [yield* Effect.flip(club.Wrong()), yield* Effect.flip(club.Undeclared())]
+  const errors = yield* Effect.all([
+    Effect.flip(club.Wrong()),
+    Effect.flip(club.Undeclared()),
+    Effect.flip(club.Lookalike())
+  ])
   expect(errors).toMatchObject([
     { code: "Encoding", detail: expect.stringContaining('reply to "Wrong": Expected string') },
-    { code: "Encoding", detail: expect.stringContaining("add its schema to the option error") }
+    { code: "Encoding", detail: expect.stringContaining("add its schema to the option error") },
+    { code: "Encoding" }
   ])
   expect(JSON.stringify(errors)).not.toContain("s3cret")
 })
