@@ -196,9 +196,9 @@ export class RowCommitter implements Committer<LocalProcess>, ProcessStore<Local
     return this.#instanceChecks.isInDoubt(process)
   }
 
-  checkResponse(process: LocalProcess): Effect.Effect<boolean> | undefined {
+  checkUnchanged(process: LocalProcess, isShown: boolean): Effect.Effect<boolean> | undefined {
     const serverCheck = this.#parts.rows.servers.awaitCheck()
-    const confirmation = this.#instanceChecks.confirm(process)
+    const confirmation = isShown ? this.#instanceChecks.confirm(process) : undefined
     return serverCheck === undefined ? confirmation : Effect.andThen(serverCheck, confirmation ?? Exit.succeed(true))
   }
 

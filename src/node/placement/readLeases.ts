@@ -26,7 +26,7 @@ export interface ReadLeasesParts {
   readonly fork: (effect: Effect.Effect<unknown>) => void
 }
 
-/** The leases between this node and one member. Both sides begin with a lease, since a member that joins has taken nothing. */
+/** The leases between this node and one member. */
 interface LeasePair {
   /** Until this time, this node takes nothing over from the member. */
   grantedUntilMs: number
@@ -99,7 +99,7 @@ export class ReadLeases {
     for (const member of contacts.notEnded()) {
       if (member.id === members.self().id) continue
       const section = sectionOf(member)
-      const pair = this.#pairs.get(section) ?? this.#firstPair(nowMs)
+      const pair = this.#pairs.get(section) ?? this.#firstPair(nowMs, member.synced && members.self().synced)
       pairs.set(section, pair)
       if (member.status === "dead") {
         pair.suspendedUntilMs = Infinity
@@ -116,9 +116,14 @@ export class ReadLeases {
     this.#awaitExpiry(expiryMs - nowMs)
   }
 
-  #firstPair(nowMs: number): LeasePair {
-    const grantedUntilMs = nowMs + this.#leaseMs * SAFETY_FACTOR
-    return { grantedUntilMs, heldUntilMs: nowMs + this.#leaseMs, version: 0, suspendedUntilMs: -Infinity }
+  /** Both sides begin with a lease, since a node that joins has taken nothing over, unlike one that had a cluster of its own. */
+  #firstPair(nowMs: number, wereSeparate: boolean): LeasePair {
+    return {
+      grantedUntilMs: nowMs + this.#leaseMs * SAFETY_FACTOR,
+      heldUntilMs: wereSeparate ? -Infinity : nowMs + this.#leaseMs,
+      version: 0,
+      suspendedUntilMs: -Infinity
+    }
   }
 
   #awaitExpiry(inMs: number): void {

@@ -52,7 +52,8 @@ describe("many processes that start together", { timeout: TIMEOUT_MS }, () => {
     serial.readMs = 25
     cluster.world.crash("b")
     await cluster.until("the failovers have begun", () => serial.most > 0 && cluster.status("c", "b") === "dead")
-    await cluster.get("c", (rooms) => rooms.client(Room, names.at(-1)!).Lines())
+    cluster.begin("c", (rooms) => rooms.client(Room, names.at(-1)!).Lines())
+    await cluster.until("the process runs", () => cluster.running().some((line) => line.includes(names.at(-1)!)))
     assert.isBelow(cluster.running().length, 100)
     await cluster.pass(5000)
     assert.strictEqual(cluster.running().length, names.length)
