@@ -90,7 +90,8 @@ export const ledgerFormat: Wire.WireFormat<SendLedger> = Wire.fields({
   senders: Wire.list(Wire.format("sender", decodeKnownSender, encodeKnownSender)),
   lastSerial: Wire.count,
   forgottenNumber: Wire.count,
-  forgottenSerial: Wire.count
+  forgottenSerial: Wire.count,
+  refunds: Wire.omissible(Wire.count)
 })
 
 // ---- deliveries, which are also encoded by hand for speed, and receipts

@@ -271,12 +271,13 @@ export class Outbox {
 
   /**
    * Runs the `returned` handler, and removes the send in the same turn. Returns `undefined` on success, or else the
-   * reason for the failure. `onRefund` is passed for a process that is being deleted.
+   * reason for the failure.
    */
   takeBack(
     turn: Turn,
     { copy: instanceId, refusal, ...id }: Return,
-    onRefund: OnRefund | undefined
+    isEnding: boolean,
+    onRefund: OnRefund
   ): Effect.Effect<string | undefined> {
     const { process } = this
     const send = process.image.parts.ledger?.pending.find((other) => Rules.isSameSend(other, id))
@@ -284,7 +285,7 @@ export class Outbox {
     const returned = process.type.implementation?.returned
     const decoded = returned === undefined
       ? Exit.fail("this program has none")
-      : decodeReturned(process.type, send, refusal, onRefund !== undefined)
+      : decodeReturned(process.type, send, refusal, isEnding)
     const keep = (reason: string): Effect.Effect<string> =>
       Exit.succeed(`it has come back, and is kept for a program whose returned can read it: ${reason}`)
     if (decoded._tag === "Failure") return keep(describe(decoded))
@@ -297,10 +298,10 @@ export class Outbox {
     turn: Turn,
     send: Rules.StoredSend,
     returned: () => Effect.Effect<unknown, unknown>,
-    onRefund: OnRefund | undefined
+    onRefund: OnRefund
   ): Effect.Effect<string | undefined> {
     const { process } = this
-    const verdict = onRefund && watchForRefund(process)
+    const verdict = watchForRefund(process)
     this.#returningTurns.add(turn)
     return new TurnSteps(process, turn).run(() => {
       process.image.changeLedger((ledger) => Rules.withoutReturned(ledger, send))
@@ -309,7 +310,7 @@ export class Outbox {
       return span === undefined ? handled : Effect.withParentSpan(handled, span)
     }, (exit) => {
       if (exit._tag === "Failure") return `it has come back, and returned has died: ${describe(exit)}`
-      onRefund?.(send, verdict!())
+      onRefund(send, verdict())
       return undefined
     })
   }

@@ -1,7 +1,9 @@
 /**
- * A _refund_ is a change that `returned` makes while its process waits to be deleted. It cancels the deletion, which would
- * discard it. The deletion continues if the hook has run `stop`, or has sent something, by which it may have passed the
- * refund on.
+ * A _refund_ is a change that `returned` makes. It cancels a pending deletion, which would discard it. The deletion continues
+ * if the hook has run `stop`, or has sent something, by which it may have passed the refund on.
+ *
+ * A `stop` is stored, and the refund's commit withdraws it. An `unregister` is known only to its caller, and outlasts moves and
+ * failovers. The ledger therefore counts the refunds, and the caller repeats the count that it has seen first.
  */
 import { Ref } from "effect"
 import { arePackedStatesEqual } from "../../process/image/packedState.ts"

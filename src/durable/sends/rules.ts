@@ -124,6 +124,8 @@ export interface SendLedger {
    */
   readonly forgottenNumber: number
   readonly forgottenSerial: number
+  /** How often `returned` has made a change that a pending deletion must not discard (`refunds.ts`). Absent means 0. */
+  readonly refunds?: number | undefined
 }
 
 export const EMPTY_LEDGER: SendLedger = {

@@ -112,7 +112,6 @@ class SendState {
   lastUnregisterMs = -Infinity
   /** The refunds that the pending deletion will discard (`refunds.ts`). */
   refunds: { readonly first: Rules.StoredSend; readonly count: number } | undefined
-  #isUnregisterCancelled = false
 
   constructor(process: LocalProcess, router: SendRouter, series: string) {
     this.outbox = new Outbox(process, series)
@@ -121,28 +120,8 @@ class SendState {
   }
 
   get isEnding(): boolean {
-    return this.outbox.process.isDraining || this.#mayBeUnregistered
-  }
-
-  get #mayBeUnregistered(): boolean {
-    return this.unregisterAttemptCount > 0 || this.outbox.process.nowMs() < this.lastUnregisterMs + UNREGISTER_WAIT_MS
-  }
-
-  /** Whether a refund has cancelled an `unregister`, whose running or next attempt has yet to report that. */
-  get isUnregisterCancelled(): boolean {
-    return this.#isUnregisterCancelled &&= this.#mayBeUnregistered
-  }
-
-  cancelUnregister(): void {
-    this.#isUnregisterCancelled = this.#mayBeUnregistered
-  }
-
-  /** Ends an attempt to unregister the process. Once a cancellation has been reported, no further attempt follows. */
-  endUnregisterAttempt(): void {
-    const isLast = this.isUnregisterCancelled && this.unregisterAttemptCount === 1
-    this.unregisterAttemptCount--
-    this.lastUnregisterMs = isLast ? -Infinity : this.outbox.process.nowMs()
-    if (isLast) this.#isUnregisterCancelled = false
+    const { process } = this.outbox
+    return process.isDraining || process.nowMs() < this.lastUnregisterMs + UNREGISTER_WAIT_MS
   }
 
   /** For each pending send, what its receiver is waiting for. */
@@ -302,9 +281,9 @@ export class StoredSends implements SendsOwner<LocalProcess> {
       if (message === PinAlias) return Exit.succeed(sendState.outbox.pin(payload as Pin))
       const onRefund = (send: Rules.StoredSend, verdict: RefundVerdict): void => {
         if (verdict === "cancels") this.#cancelDeletion(sendState, send)
-        if (verdict === "discarded") this.#recordRefund(sendState, send)
+        if (verdict === "discarded" && sendState.isEnding) this.#recordRefund(sendState, send)
       }
-      return sendState.outbox.takeBack(turn!, payload as Return, sendState.isEnding ? onRefund : undefined)
+      return sendState.outbox.takeBack(turn!, payload as Return, sendState.isEnding, onRefund)
     })
   }
 
@@ -447,37 +426,36 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     return true
   }
 
-  settle(process: LocalProcess): Effect.Effect<Settlement> | undefined {
-    const existing = this.#sendStates.get(process)
-    if (!this.isBound(process) && existing?.isUnregisterCancelled !== true) return void this.#reportRefunds(existing)
+  countRefunds(process: LocalProcess): number {
+    return process.image.parts.ledger?.refunds ?? 0
+  }
+
+  settle(process: LocalProcess, knownRefunds: number): Effect.Effect<Settlement> | undefined {
+    const isCancelled = (): boolean => this.countRefunds(process) > knownRefunds
+    if (!this.isBound(process) && !isCancelled()) return void this.#reportRefunds(this.#sendStates.get(process))
     const sendState = this.#sendStateOf(process)
     return Effect.suspend(() => {
       if (!sendState.isEnding) sendState.refunds = undefined
-      // A cancellation lapses here if no attempt has followed it in time.
-      const wasCancelled = sendState.isUnregisterCancelled
       sendState.unregisterAttemptCount++
-      if (!wasCancelled) process.selfDeletion.drain(true)
+      process.selfDeletion.drain(true)
       this.#beginPeriodicChecks(process)
       const resume = Effect.sync(() => {
-        sendState.endUnregisterAttempt()
-        if (sendState.unregisterAttemptCount === 0 && !process.selfDeletion.hasStop) process.selfDeletion.drain(false)
+        sendState.lastUnregisterMs = isCancelled() ? -Infinity : process.nowMs()
+        if (--sendState.unregisterAttemptCount === 0 && !process.selfDeletion.hasStop) process.selfDeletion.drain(false)
       })
       // The caller learns of a refund once a read would show it.
+      const awaitCommit = () => Effect.timeoutOption(process.snapshots!.awaitWrites() ?? Exit.void, UNREGISTER_WAIT_MS)
       const settlement = (): Effect.Effect<Settlement> =>
-        sendState.isUnregisterCancelled
-          ? Effect.as(
-            Effect.timeoutOption(process.snapshots!.awaitWrites() ?? Exit.void, UNREGISTER_WAIT_MS),
-            "refunded"
-          )
-          : Exit.succeed(!this.isBound(process))
-      return Effect.ensuring(Effect.flatMap(this.#checkUntilSendsAreDone(process), settlement), resume)
+        isCancelled() ? Effect.as(awaitCommit(), "refunded") : Exit.succeed(!this.isBound(process))
+      return Effect.ensuring(Effect.flatMap(this.#checkUntilSendsAreDone(process, isCancelled), settlement), resume)
     })
   }
 
   #cancelDeletion(sendState: SendState, send: Rules.StoredSend): void {
     const { process } = sendState.outbox
+    process.image.changeLedger((ledger) => ({ ...ledger, refunds: this.countRefunds(process) + 1 }))
+    if (!sendState.isEnding) return
     sendState.refunds = undefined
-    sendState.cancelUnregister()
     process.selfDeletion.cancel()
     process.warn(describeCancellation(process, send), `refund ${process.sworm}`)
   }
@@ -503,13 +481,11 @@ export class StoredSends implements SendsOwner<LocalProcess> {
    * Checks the sends of a process at short intervals, until none are left to wait for or `UNREGISTER_WAIT_MS` has
    * passed.
    */
-  #checkUntilSendsAreDone(process: LocalProcess): Effect.Effect<void> {
+  #checkUntilSendsAreDone(process: LocalProcess, isCancelled = (): boolean => false): Effect.Effect<void> {
     const untilMs = process.nowMs() + UNREGISTER_WAIT_MS
     let checkCount = 0
     return Effect.whileLoop({
-      while: () =>
-        this.#nextCheckMs.has(process) && process.nowMs() < untilMs &&
-        !this.#sendStateOf(process).isUnregisterCancelled,
+      while: () => this.#nextCheckMs.has(process) && process.nowMs() < untilMs && !isCancelled(),
       body: () =>
         this.#parts.durable.isPrivate && checkCount++ < MAX_INSTANT_CHECKS
           ? Effect.yieldNow

@@ -55,6 +55,8 @@ interface PendingUnregister {
    * Whether the process's node has got a request, and may have deleted the process. A tombstone would then prove that.
    */
   mayBeDeleted: boolean
+  /** The process's count of refunds when its deletion began to wait for sends. */
+  refunds?: number | undefined
   /** The node to which the first request was sent, if that request was part of a batch. */
   firstHolder?: SectionId
 }
@@ -339,10 +341,15 @@ export class UnregisterClient {
     if (response === "refunded") return Exit.fail(unavailable(pending, REFUNDED))
     if (response === "perhaps" || typeof response === "number") pending.mayBeDeleted = true
     if (typeof response === "number") return Exit.succeed({ section, version: response })
+    if (response !== null && typeof response === "object" && "refunds" in response) {
+      pending.refunds = response.refunds
+      return this.#requestDeletionAtNode(section, pending)
+    }
     if (!Array.isArray(response) || pending.mayBeDeleted) return tryAgain
     // The process's node has other registrations of the name than this node knew of, so those registrations are deleted
     // instead.
     pending.registrations = response
+    pending.refunds = undefined
     return this.#requestDeletionAtNode(section, pending)
   }
 

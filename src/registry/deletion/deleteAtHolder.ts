@@ -32,6 +32,7 @@ import { type Claim, union } from "../../protocol/rules/claims.ts"
 import { REPLACING_MARKER } from "../../protocol/rules/ids.ts"
 import { isTransactional } from "../../protocol/rules/lives.ts"
 import { keyOf } from "../../protocol/table/keyOf.ts"
+import type { LocalProcess } from "../../process/localProcess.ts"
 import type { Settlement } from "../../process/owner.ts"
 import type { ExpiredLease } from "../leases.ts"
 import type { AsOwner, DeletionBackend } from "./deletionBackend.ts"
@@ -42,6 +43,8 @@ export class Deletions {
   readonly #core: Core
   readonly #sequence: DeletionSequence
   readonly #kinds: Kinds
+  /** The count of refunds of each process at the expiry of its lease. A later refund starts the lease over. */
+  readonly #refundsAtExpiry = new WeakMap<LocalProcess, number>()
   readonly #backend: DeletionBackend
 
   constructor(core: Core, backend: DeletionBackend, sequence: DeletionSequence, kinds: Kinds) {
@@ -77,12 +80,17 @@ export class Deletions {
       const process = this.#core.parts.processes.get(sworm, name)
       // A draining process is already waiting for its sends, and the expired lease is checked again later.
       if (process?.isDraining === true) return Effect.void
-      const sendsFinished = this.#finishSends(sworm, name)
+      const countRefunds = (expired: LocalProcess): number => expired.owner.sends?.countRefunds(expired) ?? 0
+      const knownRefunds = process && this.#refundsAtExpiry.getOrInsertComputed(process, countRefunds)
+      const sendsFinished = this.#finishSends(sworm, name, knownRefunds)
       if (sendsFinished === undefined) return this.#deleteExpired(sworm, name, lease)
       // The expiry continues as soon as the sends are finished, since a call before the next periodic check could make
       // new sends.
       const expireIfStillDue = (settlement: Settlement): Effect.Effect<void> => {
-        if (settlement === "refunded") return Effect.sync(lease.startOver)
+        if (settlement === "refunded") {
+          this.#refundsAtExpiry.delete(process!)
+          return Effect.sync(lease.startOver)
+        }
         return process !== undefined && lease.isExpired() ? this.#expireAfterSends(sworm, name, lease) : Effect.void
       }
       return Effect.flatMap(sendsFinished, expireIfStillDue)
@@ -135,7 +143,8 @@ export class Deletions {
    * Handles an `unregister` request: deletes the process if this node holds one of the listed registrations. The
    * response `null` asks for a retry.
    */
-  deleteIfHeld({ name, registrations, sworm }: UnregisterRequest): Effect.Effect<HolderResponse> {
+  deleteIfHeld(request: UnregisterRequest): Effect.Effect<HolderResponse> {
+    const { name, refunds, registrations, sworm } = request
     const { nameLocks, parts: { processes } } = this.#core
     const { asOwner, mayDecide } = this.#backend
     const process = processes.get(sworm, name)
@@ -147,12 +156,15 @@ export class Deletions {
       const replacedAdoption = this.#core.adopted.get(keyOf(sworm, name))?.end(true)
       if (replacedAdoption !== undefined) return Effect.as(replacedAdoption, null)
     }
-    const sendsFinished = this.#finishSends(sworm, name)
+    const sends = process?.owner.sends
+    if (refunds === undefined && sends?.isBound(process!) === true) {
+      return Exit.succeed({ refunds: sends.countRefunds(process!) })
+    }
+    const sendsFinished = this.#finishSends(sworm, name, refunds)
     if (sendsFinished !== undefined) {
       return Effect.flatMap(
         sendsFinished,
-        (settlement) =>
-          settlement === true ? this.deleteIfHeld({ sworm, name, registrations }) : Exit.succeed(settlement || null)
+        (settlement) => settlement === true ? this.deleteIfHeld(request) : Exit.succeed(settlement || null)
       )
     }
     const storedEnd = this.#kinds.ofSworm(sworm).end
@@ -221,10 +233,10 @@ export class Deletions {
    * Lets a process finish its pending sends and its exchanges with senders, and returns whether that has succeeded.
    * Returns `undefined` if there is nothing to finish, or if no node could finish it.
    */
-  #finishSends(sworm: string, name: string): Effect.Effect<Settlement> | undefined {
+  #finishSends(sworm: string, name: string, knownRefunds = Infinity): Effect.Effect<Settlement> | undefined {
     const { directory, processes } = this.#core.parts
     const process = processes.get(sworm, name)
-    if (process !== undefined) return process.owner.sends?.settle(process)
+    if (process !== undefined) return process.owner.sends?.settle(process, knownRefunds)
     const claim = directory.view(sworm, name).claims[0]?.claim
     return claim?.extras?.hasSends !== true || this.#mayDeleteDespiteSends(sworm, claim)
       ? undefined

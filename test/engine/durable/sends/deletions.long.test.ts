@@ -40,6 +40,7 @@ describe.each(backends)("on %s", (backend) => {
         ({ send }) =>
           Effect.forEach([["sleep 2500", "+1"], ["fail"], ["+2"]], (steps) => send(Account, BO, "Do", { steps }))
       )
+      bank.onReturn = (line) => [`+${line}`, `>>${CY} +passed on`]
       await end(bank, "code send")
       await gone(bank, ADA)
       assert.deepStrictEqual([await bank.lines("a", BO), bank.count("+Failed: fail")], [["1", "2"], 1])
@@ -126,13 +127,13 @@ describe("a process that is being deleted while it has pending sends", () => {
     await gone(bank, ADA)
   })
 
-  it("continues as before if unregister fails, and keeps the changes of its `returned` hook", async () => {
+  it("continues as before if unregister fails, and handles a later return as usual", async () => {
     const bank = await openAlone()
-    await bank.done("a", ADA, `>${BO} sleep 500;fail`, `>${BO} wait door`)
+    await bank.done("a", ADA, `>${BO} wait door;fail`)
     assert.match(textOf(await bank.cluster.ask("a", (names) => names.unregister(ADA))), /has pending sends/)
     bank.opened.add("door")
     await bank.settled()
-    assert.deepStrictEqual(await bank.lines("a", ADA), ["Failed: sleep 500;fail"])
+    assert.deepStrictEqual(await bank.lines("a", ADA), ["Failed: wait door;fail"])
     await bank.cluster.get("a", (names) => names.unregister(ADA))
     assert.strictEqual(bank.told("SendsDropped"), 0)
   })

@@ -113,6 +113,7 @@ describe.each(backends)("on %s, sends", (backend) => {
 
   it("between two stopping processes don't deadlock", async () => {
     const bank = await open()
+    bank.onReturn = () => []
     for (const [from, to] of [[ADA, BO], [BO, ADA]] as const) {
       bank.cluster.begin("c", (names) => names.client(Account, from).Do({ steps: [`>>${to} +1`, "sleep 100", "stop"] }))
     }

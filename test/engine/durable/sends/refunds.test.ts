@@ -42,6 +42,17 @@ describe.each(backends)("on %s, a refund", (backend) => {
     await unregister()
     expect(await exists(bank)).toBe(false)
   })
+
+  it("fails every waiting unregister, even after a failover", async () => {
+    const bank = await new Tellers(backend).open(["a", "b", "c"], ADA, BO)
+    await bank.done("a", ADA, `>${BO} wait door;fail`)
+    const waiting = ["b", "c"].map((node) => bank.cluster.begin(node, (names) => names.unregister(ADA)))
+    await bank.cluster.pass(100)
+    bank.cluster.world.crash("a")
+    bank.opened.add("door")
+    for (const unregister of waiting) expect(textOf(await bank.cluster.ended(unregister))).toContain("has come back")
+    expect(await bank.lines("b", ADA)).toEqual(["Failed: wait door;fail"])
+  })
 })
 
 it("A refund starts an expired lease over", async () => {
