@@ -32,6 +32,7 @@ import type { Lives } from "../names/lives.ts"
 import type { LentRecord } from "../names/nameWriter.ts"
 import { indexEntriesOf } from "../store/indexEntries.ts"
 import type { Committed, RowChange, RowStore } from "../store/rowStore.ts"
+import { spendKeys, type SpentKeysChange } from "../store/spentKeyItems.ts"
 import type { StoreRequestFailure } from "../store/storeRequests.ts"
 import { reportRollback, warnOfRewrite } from "../store/lostWriteReports.ts"
 import { type FoundRow, mustGoBack } from "./lostWrites.ts"
@@ -120,7 +121,7 @@ export class RowWriter {
       : Effect.as(this.#parts.rejected.restart(process, refused), SUPERSEDED)
   }
 
-  #attempt(attempt: RowAttempt): RowStep {
+  #attempt(attempt: RowAttempt, spent?: SpentKeysChange): RowStep {
     const { lent, process, snapshot, taken } = attempt
     const { core, rows } = this.#parts
     const cursor = process.snapshots!.row!
@@ -131,6 +132,9 @@ export class RowWriter {
     if (server === undefined && rows.servers.binds) {
       return Effect.andThen(rows.servers.current, () => this.#attempt(attempt))
     }
+    if (cursor.spendsKeys && spent === undefined) {
+      return Effect.flatMap(spendKeys(rows, process, base.head), (change) => this.#attempt(attempt, change))
+    }
     const { pendingChanges } = cursor
     const { collections, items, owned, parts, state, unused } = splitImage(rows, process, base, taken)
     const details = core.parts.authority === undefined ? this.#detailsOf(process, claim, base) : undefined
@@ -138,6 +142,10 @@ export class RowWriter {
     const { registrations } = claim
     const head = { ...base.head, id: cursor.nextId(rows), registrations, details, collections, indexed }
     const change = { snapshot: { ...snapshot, state }, head, items, parts, unused, record: lent?.record, server }
+    if (spent !== undefined) {
+      head.spent = spent.generations
+      change.parts = [...parts, ...spent.items]
+    }
     const sent: SentRow = { attempt, base, change, owned, pendingChanges }
     return Fiberless.andThen(rows.commit(process, base, change), this, this.#onCommitResponse, sent)
   }

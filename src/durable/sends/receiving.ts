@@ -6,7 +6,6 @@ import { Cause, Effect, type Exit } from "effect"
 import type { Message } from "../../model/hosted/hostedSworm.ts"
 import { decodeSpan, inOwnSpan } from "../../process/load/tracing.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
-import { isAlreadyExecuted } from "../../process/messages/callIdentity.ts"
 import type { Envelope } from "../../process/messages/envelope.ts"
 import { invokeSent } from "../../process/messages/invocation.ts"
 import { checkUnknownFields } from "../../process/messages/unknownFields.ts"
@@ -14,7 +13,6 @@ import * as Rules from "./rules.ts"
 import { errorForCaller } from "../../process/messages/notRunErrors.ts"
 import { CallError } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
-import { errorOf } from "../../util/effect/exits.ts"
 import type { DefectCounts } from "./defectCounts.ts"
 import { decodeBytes, toBytes } from "./payloads.ts"
 import { TurnSteps } from "./turnSteps.ts"
@@ -149,8 +147,7 @@ const handleSend = (
   const countDeath = (): boolean => defectCounts.add({ series, number }) || (isLastTry && send === sends[0])
   return steps.run(traced, (exit, isOverloaded) => {
     const fullOutbox = isOverloaded ? Rules.fullOutboxObstacle(waits().map(({ depth }) => depth)) : undefined
-    // A send whose key is spent is a duplicate, like one that gets a remembered response.
-    const obstacle = exit._tag === "Success" || isAlreadyExecuted(errorOf(exit))
+    const obstacle = exit._tag === "Success"
       ? undefined
       : fullOutbox ?? obstacleForFailure(process.name, message, exit, countDeath)
     if (obstacle?._tag === "Died") {

@@ -240,6 +240,10 @@ export const make = Effect.fnUntraced(function* (
     return Effect.flatMap(gate, () => beginNow({ ...to, timeoutMs: remainingMs() }, message, input))
   }
 
+  /** An error names the process, whereas its caller may have used an alias. */
+  const isCalleeOf = ({ name, sworm }: Callee) => (other: string): boolean =>
+    other === name || other === directory.find(sworm, name)?.name
+
   const beginNow = (to: Callee, message: Message, input: unknown): Effect.Effect<unknown, unknown> => {
     const { name } = to
     const rejection = message.isStream ? rejectsStream(name) : undefined
@@ -251,7 +255,7 @@ export const make = Effect.fnUntraced(function* (
     const turn = process && turnCountingCall(fiber, message, made.value)
     return turn === undefined
       ? send(to, message, made.value, fiber, process)
-      : countCall(turn, name, Effect.withFiber((fiber) => send(to, message, made.value, fiber, process)))
+      : countCall(turn, isCalleeOf(to), Effect.withFiber((fiber) => send(to, message, made.value, fiber, process)))
   }
 
   const send = (
@@ -301,7 +305,7 @@ export const make = Effect.fnUntraced(function* (
               ? Effect.andThen(pacer.wait(pacer.background), sent)
               : sent
             const turn = turnCountingCall(Fiber.getCurrent()!, message, payload)
-            return turn === undefined ? paced : countCall(turn, name, paced, (isSent) => !isSent)
+            return turn === undefined ? paced : countCall(turn, () => false, paced, (isSent) => !isSent)
           })
         )
   })

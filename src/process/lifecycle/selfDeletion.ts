@@ -184,6 +184,19 @@ export class SelfDeletion<P extends EndingProcess<P>> {
     return Effect.map(settled, (outcome) => outcome === STORED)
   }
 
+  /** Stores the keys of a durable `permanent` process as spent, before it starts over, unless `isDue` turns false first. */
+  spendKeys(isDue: () => boolean): Effect.Effect<void> {
+    const { image, snapshots, type } = this.#process
+    const cursor = snapshots?.row
+    if (cursor === undefined || type.hasKeys !== true || image.stored === undefined) return Exit.void
+    cursor.spendsKeys = true
+    const retries = { while: (isStored: boolean) => !isStored && isDue(), schedule: Schedule.spaced(RETRY_MS) }
+    return Effect.ensuring(
+      Effect.asVoid(Effect.repeat(snapshots!.confirm, retries)),
+      Effect.sync(() => cursor.spendsKeys = false)
+    )
+  }
+
   get #hasStoredStop(): boolean {
     return this.#process.image.stored?.image.timerState?.isStopping === true
   }

@@ -2,7 +2,6 @@
 import { type Effect, Exit } from "effect"
 import { idempotencyKeyOf } from "../../model/schemas/idempotencyKey.ts"
 import { fingerprintsOf, type PayloadFingerprints } from "../../model/schemas/payloadFingerprints.ts"
-import { scopedId } from "../../protocol/rules/responseCache.ts"
 import { spentHash } from "../../protocol/rules/spentKeys.ts"
 import { textOf } from "../../protocol/wire/failureText.ts"
 import { CallError } from "../../SwormError.ts"
@@ -38,11 +37,14 @@ export const fingerprintsOfCall = ({ message, payload }: KeyedMessage): Exit.Exi
   }
 }
 
-/** Returns the hashes that the call's key may have if it is spent. A key has no fingerprint without `Process.SamePayload`. */
-export const hashesOfCall = (call: KeyedMessage, id: string, caller: string | undefined): ReadonlyArray<string> => {
+/**
+ * Returns the hashes that the call's key may have if it is spent. `id` is a `scopedId` or an `idOfAnyCaller`. A key has no
+ * fingerprint without `Process.SamePayload`.
+ */
+export const hashesOfCall = (call: KeyedMessage, id: string): ReadonlyArray<string> => {
   const fingerprints = fingerprintsOfCall(call)
   const all = fingerprints._tag === "Success" ? fingerprints.value.all() : []
-  return [undefined, ...all].map((fingerprint) => spentHash(scopedId(id, caller), fingerprint))
+  return [undefined, ...all].map((fingerprint) => spentHash(id, fingerprint))
 }
 
 const SPENT_DETAIL = "it was already executed by a process that has stopped since, so its response is gone. " +
@@ -50,6 +52,3 @@ const SPENT_DETAIL = "it was already executed by a process that has stopped sinc
 
 export const alreadyExecuted = (name: string): CallError =>
   new CallError({ name, code: "KeyReused", detail: SPENT_DETAIL })
-
-export const isAlreadyExecuted = (error: unknown): boolean =>
-  error instanceof CallError && error.detail === SPENT_DETAIL

@@ -92,6 +92,8 @@ export interface Envelope {
    * with `mayHaveRun: false`.
    */
   refusal?: CallError | undefined
+  /** Set if the handler hasn't run, because an earlier process with this name has executed the message. */
+  isSpent?: true
 }
 
 /** The `chain` of a message for whose reply no process is waiting. */

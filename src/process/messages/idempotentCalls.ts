@@ -120,7 +120,7 @@ const handleForCaller = (
     unlessSpent(
       process,
       envelope,
-      () => hashesOfCall(envelope, id, caller),
+      () => hashesOfCall(envelope, scopedId(id, caller)),
       () => afterPrecondition(process, message, () => handleFirstCallOfKey(process, envelope, id, origin, handle))
     )
   const storedLookup = storedResponsesOf(process)?.find(id, caller)
@@ -137,14 +137,16 @@ const unlessSpent = (
   handle: () => KeyedResult
 ): KeyedResult => {
   const { image: { parts: { answers } }, name, owner, spec, sworm } = process
-  if (spec.restart === "permanent" && hashes().some((hash) => answers?.hasSpent(hash, process.nowMs()))) {
+  const reject = (): KeyedResult => {
+    envelope.isSpent = true
     return Exit.fail(alreadyExecuted(name))
   }
+  if (spec.restart === "permanent" && hashes().some((hash) => answers?.hasSpent(hash, process.nowMs()))) return reject()
   const lookup = owner.spentKeysOf?.(sworm, name)
   if (lookup === undefined || (isSuccessExit(lookup) && lookup.value === undefined)) return handle()
   return Effect.matchEffect(Effect.flatMap(lookup, (lookUp) => lookUp?.(hashes()) ?? Exit.succeed(false)), {
     onFailure: (detail) => rejectMessage(process, envelope, notRun(name, "StoreUnavailable", detail)),
-    onSuccess: (isSpent) => isSpent ? Exit.fail(alreadyExecuted(name)) : handle()
+    onSuccess: (isSpent) => isSpent ? reject() : handle()
   })
 }
 
@@ -184,8 +186,6 @@ const handleFirstCallOfKey = (
       // normally, for example after a send has found the outbox full.
       if (response === undefined || turn?.error !== undefined) return
       isRemembered = true
-      // A `permanent` process keeps only the keys in its memory when it starts over.
-      if (process.isStopDue) overflowStore = undefined
       const answers = overflowStore === undefined ? rememberedResponses : new ResponseCache()
       remember(process, answers, id, response, origin)
       envelope.turn?.markResponseRemembered()

@@ -50,7 +50,12 @@ export const invokeSent = (
   payload: unknown
 ): InvocationEffect => {
   const { answer, forward } = batch
-  const result = inMiddleware(process, { message, payload, from: undefined, chain: NO_CHAIN, answer, forward })
+  const envelope: Envelope = { message, payload, from: undefined, chain: NO_CHAIN, answer, forward }
+  const handled = inMiddleware(process, envelope)
+  // A send whose key is spent is a duplicate, like one that gets a remembered response.
+  const result = message.hasKey === true
+    ? Effect.catch(handled, (error) => envelope.isSpent ? Exit.void : Exit.fail(error))
+    : handled
   return message.isUninterruptible === true ? Effect.uninterruptible(result) : result
 }
 

@@ -22,12 +22,12 @@ export const turnCountingCall = (
 }
 
 /**
- * Counts a call to `name` from its start, unless it turns out to have had no effect: it hasn't run, or its handler has crashed.
- * A handler that only passes on the crash of another process commits its changes.
+ * Counts a call from its start, unless it turns out to have had no effect: it hasn't run, or its handler has crashed.
+ * `isCallee` tells that crash from one of another process, which a handler may pass on although it commits its changes.
  */
 export const countCall = <A, E>(
   turn: Turn,
-  name: string,
+  isCallee: (name: string) => boolean,
   call: Effect.Effect<A, E>,
   isUnsent?: (result: A) => boolean
 ): Effect.Effect<A, E> =>
@@ -37,7 +37,7 @@ export const countCall = <A, E>(
       const error = errorOf(exit)
       const hadNoEffect = exit._tag === "Success"
         ? isUnsent?.(exit.value) === true
-        : error instanceof CallError && (!error.mayHaveRun || (error.code === "Crashed" && error.name === name))
+        : error instanceof CallError && (!error.mayHaveRun || (error.code === "Crashed" && isCallee(error.name)))
       if (hadNoEffect) turn.countUnrepeatableCalls(-1)
       return Exit.void
     })

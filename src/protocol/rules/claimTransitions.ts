@@ -52,6 +52,7 @@ import {
 } from "./claims.ts"
 import type { RegistrationId, SectionId } from "./ids.ts"
 import type { Suspicion } from "./quarantine.ts"
+import { isSpentMarker } from "./spentKeys.ts"
 
 /** The parts of a claim that are merged from another instance of its process. */
 export type MergedClaim =
@@ -131,7 +132,7 @@ export type ClaimChange =
   | { readonly _tag: "Restore"; readonly groups: Claim["groups"]; readonly extras: Claim["extras"] }
 
 /**
- * The most registrations that a tombstone lists. The list is limited because it is replicated with each new
+ * The most registrations that a tombstone lists, and the most spent keys. The list is limited because it is replicated with each new
  * registration of the name.
  */
 const MAX_ENDS = 1000
@@ -139,8 +140,13 @@ const MAX_ENDS = 1000
 const addEndedRegistrations = (
   before: Tombstone | undefined,
   registrations: ReadonlyArray<string>
-): ReadonlyArray<string> =>
-  before === undefined ? registrations : union(before.registrations, registrations).slice(-MAX_ENDS)
+): ReadonlyArray<string> => {
+  if (before === undefined) return registrations
+  const all = union(before.registrations, registrations)
+  return all.length <= MAX_ENDS
+    ? all
+    : [...all.filter(isSpentMarker).slice(-MAX_ENDS), ...all.filter((id) => !isSpentMarker(id)).slice(-MAX_ENDS)]
+}
 
 const servingModeOf = ({ mode }: Claim): Claim["mode"] => mode === "adopted" ? "adopted" : "live"
 

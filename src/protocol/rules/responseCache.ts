@@ -19,7 +19,7 @@ import { msgpack } from "../wire/codec.ts"
 import { concatBytes } from "../wire/concatBytes.ts"
 import { asArray, asCount, asText, optional } from "../wire/decoders.ts"
 import { hash32 } from "./hash.ts"
-import { spentHash, type SpentKey } from "./spentKeys.ts"
+import { idOfAnyCaller, spentHash, type SpentKey } from "./spentKeys.ts"
 
 /** How long a process in memory remembers a response, unless its type chooses another time. */
 export const RESPONSE_RETENTION_MS = 10 * 60_000
@@ -269,13 +269,14 @@ export class ResponseCache {
       if (untilMs <= nowMs) return []
       if (id.startsWith(SPENT_ID_PREFIX)) return { hash: id.slice(SPENT_ID_PREFIX.length), untilMs }
       const fingerprints = origin?.fingerprint?.split(" ") ?? [undefined]
-      return fingerprints.map((fingerprint) => ({ hash: spentHash(scopedIdOf(response), fingerprint), untilMs }))
+      const ids = origin?.caller === undefined ? [id] : [scopedIdOf(response), idOfAnyCaller(id)]
+      return fingerprints.flatMap((fingerprint) => ids.map((one) => ({ hash: spentHash(one, fingerprint), untilMs })))
     })
   }
 
   /**
-   * Returns a cache that has only the spent keys of the latest responses, for a `permanent` process that starts over. Half of
-   * the room remains for new responses.
+   * Returns a cache that has only the spent keys of the latest responses, for a `permanent` process in memory that starts over.
+   * Half of the room remains for new responses.
    */
   spent({ nowMs, wallMs }: ClockReading, rememberMs: number): ResponseCache {
     return ResponseCache.#fromResponses(

@@ -11,6 +11,9 @@ import { hash64 } from "./hash.ts"
 export const spentHash = (scopedId: string, fingerprint: string | undefined): string =>
   hash64(`${fingerprint ?? ""}\n${scopedId}`)
 
+/** A key with a caller is also spent under this id, which tells whether it is worth running middleware to learn the caller. */
+export const idOfAnyCaller = (id: string): string => `\n?\n${id}`
+
 export interface SpentKey {
   readonly hash: string
   /** When the key expires, by the clock of whoever has returned it. */
@@ -36,11 +39,13 @@ const DELIMITER = "!"
 
 export const spentMarker = (epoch: number, hash: string): string => `${DELIMITER}${epoch}${DELIMITER}${hash}`
 
+export const isSpentMarker = (id: string): boolean => id[0] === DELIMITER
+
 export const erasureMarker = (epoch: number): string => spentMarker(epoch, "")
 
 /** Returns the hashes of the spent keys that the tombstones of a name list, and haven't erased. */
 export const spentHashesIn = (deletedIds: ReadonlyArray<string>): ReadonlyArray<string> => {
-  const markers = deletedIds.filter((id) => id[0] === DELIMITER).map((id) => id.split(DELIMITER))
+  const markers = deletedIds.filter(isSpentMarker).map((id) => id.split(DELIMITER))
   const erasedEpoch = Math.max(...markers.map(([, epoch, hash]) => hash === "" ? Number(epoch) : -1))
   return markers.flatMap(([, epoch, hash]) => Number(epoch) > erasedEpoch ? hash! : [])
 }

@@ -115,7 +115,7 @@ export class DeletionSequence {
     this.#begin(process, outcome && Deferred.await(outcome))
     // The claim is read now, because the node may lose its lease, and with it the claim, while the process closes.
     const claimBeforeClose = names.entry(sworm, name)?.claim
-    // The latest response is that of the call which has stopped the process, if that call had a key.
+    // If the call that has stopped the process had a key, its response is the latest.
     const spentKeys = reason === "Ended" && !isStored
       ? process.image.parts.answers?.spentKeys(process.nowMs(), 1)
       : undefined

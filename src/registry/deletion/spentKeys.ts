@@ -4,7 +4,7 @@
  * A process checks each new key itself, which is what prevents a second execution. If the name has no process, the caller
  * asks a host instead, so that a retry starts no process and learns why. If that request fails, the call continues as usual.
  */
-import { Effect, Exit } from "effect"
+import { Effect, Exit, Function } from "effect"
 import type { Kinds } from "../../kinds/kind.ts"
 import type { KeyedCall } from "../../messaging/calls/locator.ts"
 import { type BodyOf, Method } from "../../messaging/requests/table.ts"
@@ -13,7 +13,8 @@ import type { Core } from "../../node/core.ts"
 import { QUICK_REQUEST_TIMEOUT_MS } from "../../node/retries.ts"
 import { hashesOfCall, keyedIdOf, type SpentKeyLookup } from "../../process/messages/callIdentity.ts"
 import { runInMiddleware } from "../../process/messages/middleware.ts"
-import { erasureMarker, spentHashesIn } from "../../protocol/rules/spentKeys.ts"
+import { scopedId } from "../../protocol/rules/responseCache.ts"
+import { erasureMarker, idOfAnyCaller, spentHashesIn } from "../../protocol/rules/spentKeys.ts"
 import { inContext } from "../../util/effect/asyncContext.ts"
 import { withOwnServices } from "../../util/effect/ownServices.ts"
 import type { DeletionSequence } from "./removeInstance.ts"
@@ -72,14 +73,15 @@ export class SpentKeys {
     if (type === undefined || message === undefined || decoded?._tag !== "Success" || lookUp === undefined) return false
     const envelope = { message, payload: decoded.value, headers: decodeHeaders(call.headers) }
     let isSpent = false
-    const lookUpFor = (caller: string | undefined) =>
+    const lookUpAs = (scope: (id: string) => string) =>
       Effect.suspend(() => {
         const id = keyedIdOf(envelope)
-        return id === undefined ? Exit.succeed(false) : lookUp(hashesOfCall(envelope, id, caller))
+        return id === undefined ? Exit.succeed(false) : lookUp(hashesOfCall(envelope, scope(id)))
       })
     // No handler runs, so the middleware sees an interrupted call.
     const handle = () =>
-      Effect.flatMap((message.keyCaller ?? Effect.undefined) as Effect.Effect<string | undefined>, lookUpFor).pipe(
+      ((message.keyCaller ?? Effect.undefined) as Effect.Effect<string | undefined>).pipe(
+        Effect.flatMap((caller) => lookUpAs((id) => scopedId(id, caller))),
         Effect.flatMap((isFound) => (isSpent = isFound, Effect.interrupt))
       )
     const check = Effect.scopedWith((scope) =>
@@ -90,9 +92,9 @@ export class SpentKeys {
         handle
       )
     )
-    const needsMiddleware = message.keyCaller !== undefined ||
-      (yield* Effect.orElseSucceed(Effect.sandbox(lookUpFor(undefined)), () => false))
-    if (!needsMiddleware) return false
+    // A new call must not pass the middleware twice, since that may count calls, or accept a token only once.
+    const mayBeSpent = lookUpAs(message.keyCaller === undefined ? Function.identity : idOfAnyCaller)
+    if (!(yield* Effect.orElseSucceed(Effect.sandbox(mayBeSpent), () => false))) return false
     const inLayer = withOwnServices(inContext(type.enterLayerContext, check), type.context)
     yield* Effect.exit(Effect.timeout(inLayer, QUICK_REQUEST_TIMEOUT_MS))
     return isSpent

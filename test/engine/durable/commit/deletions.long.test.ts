@@ -39,8 +39,8 @@ it.each<[string, (wallet: Opened) => Promise<unknown>, number?]>([
       await expect(wallet.coins("a"), `write ${writes}`).rejects.toThrow()
       await wallet.until(async () => (await wallet.traces()).length === 0)
       await wallet.until(() => wallet.register("a"))
-      await wallet.pay("a", 1)
-      assert.deepStrictEqual([await wallet.coins("a"), await wallet.logged("a")], [[1], [1]])
+      await wallet.pay("a", 8)
+      assert.deepStrictEqual([await wallet.coins("a"), await wallet.logged("a")], [[8], [8]])
     }
     assert.isEmpty(left, `left until the next message: ${left}`)
   }

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Tracer } from "effect"
 import { Handoff } from "@sworm/sworm"
 import { textOf } from "../../process/turns/accounts.ts"
-import { Account, ADA, BO, openAlone, openBank, type Self } from "./tellers.ts"
+import { Account, ADA, type Bank, BO, openAlone, openBank, type Self } from "./tellers.ts"
 
 describe("a send", () => {
   it("is handled once by its receiver, and in order", async () => {
@@ -183,4 +183,17 @@ describe("a send that can't be delivered", () => {
     assert.deepStrictEqual([await bank.lines("a", ADA), await bank.lines("a", BO)], [["Failed: fail"], ["after"]])
     assert.deepStrictEqual([bank.count("fail"), bank.told("Crashed"), bank.told("SendReturned")], [1, 0, 1])
   })
+})
+
+it("A send with a spent key is a duplicate, but a send whose handler passes on that error is returned", async () => {
+  const bank = await openAlone()
+  const pay = (names: Bank["Service"]) => names.ensure(Account, BO, {}).Pay({ steps: ["stop"] })
+  await bank.cluster.get("a", pay)
+  const error = await bank.cluster.get("a", (names) => Effect.flip(pay(names)))
+  await bank.cluster.get("a", (names) => names.register(BO, Account, {}))
+  bank.code.set("repeat", ({ send }) => send(Account, BO, "Pay", { steps: ["stop"] }))
+  bank.code.set("pass on", () => Effect.fail(error) as Effect.Effect<never>)
+  await bank.done("a", ADA, "code repeat", `>${BO} code pass on`)
+  await bank.settled()
+  assert.deepStrictEqual([bank.count("stop"), await bank.lines("a", ADA)], [1, ["Crashed: code pass on"]])
 })

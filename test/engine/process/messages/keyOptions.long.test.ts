@@ -219,7 +219,7 @@ describe("the option `rememberKeys`", { timeout: TIMEOUT_MS }, () => {
 })
 
 describe("responses to messages with an idempotency key", { timeout: TIMEOUT_MS }, () => {
-  it("are deleted with their process, so a retry through `ensure` runs again", async () => {
+  it("are deleted with their process, but a retry through `ensure` doesn't run again", async () => {
     const { cluster } = await form()
     const close = (books: Client) =>
       RpcClient.withHeaders(books.ensure(Account, ONE, {}).Pay({ id: "close", cents: 0 }), { user: "ada" })
@@ -229,7 +229,7 @@ describe("responses to messages with an idempotency key", { timeout: TIMEOUT_MS 
     )
     assert.strictEqual(await cluster.get("a", close), 2)
     await cluster.until("it has ended", () => cluster.whereis("a", ONE) === undefined)
-    assert.strictEqual(await cluster.get("a", close), 1)
+    assert.propertyVal(await cluster.get("a", (books) => Effect.flip(close(books))), "code", "KeyReused")
   })
 })
 

@@ -24,7 +24,7 @@ it.each<[string, boolean, Duration.Input | undefined, string]>([
 
 it.each([
   ["small responses", 1200, 0],
-  ["responses that overflow into the store", 40, 100_000]
+  ["responses that overflow into the store", 30, 300_000]
 ])("Every key of a burst with %s lasts a day", (_, count, length) => {
   const { Live, Till, Tills, counts } = makeTills({ durable: true })
   return TestCluster.run(Live, { nodes: ["a"], timeLimit: "2 days" }, function* (cluster) {

@@ -32,6 +32,7 @@ const steps: Record<string, readonly [Step, runs: number]> = {
   "has called with a key": [(quotas) => quotas.client(Quota, "quota").UseOnce({ key: "1" }), 2],
   "has called nobody": [(quotas) => quotas.client(Quota, "nobody").Use(), 2],
   "has crashed its callee": [(quotas) => quotas.client(Quota, "quota").Crash(), 2],
+  "has crashed its callee through an alias": [(quotas) => quotas.client(Quota, "alias").Crash(), 2],
   "has called": [(quotas) => quotas.client(Quota, "quota").Use(), 1],
   "has cast": [(quotas) => quotas.cast(Quota, "quota", "Use"), 1],
   "has changed the state": [(_, state) => Ref.set(state, [1]), 1],
@@ -65,6 +66,7 @@ it("A timeout is remembered, and never called retryable, exactly if its turn has
   const Live = Layer.provideMerge(Layer.provide(Chats.layer, ChatLayer), Layer.provide(Quotas.layer, QuotaLayer))
   return TestCluster.run(Live, { nodes: ["a", "b"] }, function* (cluster) {
     yield* cluster.client(Quotas).register("quota", Quota, {})
+    yield* cluster.client(Quotas).alias("alias", "quota")
     for (const [key, [, expectedRuns]] of Object.entries(steps)) {
       const ask = (node: string) => outcomeOf(cluster.client(Chats, node).ensure(Chat, "chat", {}).Ask({ key }))
       const outcome = `Timeout, may have run${expectedRuns === 1 ? "" : ", retryable"}`

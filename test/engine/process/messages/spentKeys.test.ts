@@ -7,6 +7,8 @@ import { makeTills, outcomeOf } from "./tills.ts"
 
 const EXECUTED = "KeyReused, may have run"
 const last = { key: "last", closes: true }
+/** The later responses of these calls overflow into the store. */
+const OVERFLOWING = Array.from({ length: 20 }, (_, key) => ({ key: `${key}`, length: 300_000 }))
 
 describe.each(
   [
@@ -39,13 +41,16 @@ describe.each(
   })
 
   it("matches only with the same caller and payload", () => {
-    const { Live, Till, Tills } = makeTills({ durable })
+    const { Live, Till, Tills, logins } = makeTills({ durable })
     return TestCluster.run(Live, { backend, nodes: ["a"] }, function* (cluster) {
       const till = cluster.client(Tills).ensure(Till, "one", {})
       const pay = (user: string, cents: number) =>
         outcomeOf(RpcClient.withHeaders(till.PayOwn({ ...last, cents }), { user }))
       const outcomes = yield* Effect.all([pay("ada", 1), pay("ada", 1), pay("bo", 1), pay("bo", 2), pay("bo", 2)])
       expect(outcomes).toEqual(["receipt 1", EXECUTED, "receipt 2", "receipt 3", EXECUTED])
+      logins.length = 0
+      yield* pay("ada", 3)
+      expect(logins).toEqual(["ada"])
     })
   })
 })
@@ -54,19 +59,18 @@ it("A durable name keeps all keys of its stopped processes, without their respon
   const { Live, Till, Tills, counts } = makeTills({ durable: true, rememberKeys: "1 hour" })
   return TestCluster.run(Live, { nodes: ["a"], timeLimit: "4 hours" }, function* (cluster) {
     const till = cluster.client(Tills).ensure(Till, "one", {})
-    // The later responses overflow into the store.
-    const calls = [...Array.from({ length: 30 }, (_, key) => ({ key: `${key}`, length: 100_000 })), last]
+    const calls = [...OVERFLOWING, last]
     yield* Effect.forEach(calls, (call) => till.Pay(call))
     yield* till.Pay({ key: "of the next process", closes: true })
     yield* Effect.all([cluster.kill("a"), cluster.advance("59 minutes"), cluster.add("a")])
     expect(yield* Effect.forEach(calls, (call) => outcomeOf(till.Pay(call)))).toEqual(calls.map(() => EXECUTED))
-    expect(counts).toEqual({ starts: 2, payments: 32 })
+    expect(counts).toEqual({ starts: 2, payments: 22 })
 
     yield* cluster.advance("1 minute")
     const { range } = cluster.world.stores.of(cluster.world.nodes.get("a")!.machine).snapshots
     const items = cluster.on("a", range({ sworm: "", from: "", to: undefined, limit: 1000 }))
     expect((yield* items).filter(([, value]) => value.length > 1000)).toEqual([])
-    expect(yield* till.Pay(last)).toBe("receipt 33")
+    expect(yield* till.Pay(last)).toBe("receipt 23")
   })
 })
 
@@ -74,8 +78,9 @@ it.each([false, true])("A permanent process keeps its keys when it starts over (
   const { Live, Till, Tills } = makeTills({ durable, restart: "permanent" })
   return TestCluster.run(Live, { nodes: ["a"] }, function* (cluster) {
     const till = cluster.client(Tills).ensure(Till, "one", {})
-    const calls = [{ key: "first" }, last, last, { key: "first" }, { key: "new" }]
-    expect(yield* Effect.forEach(calls, (call) => outcomeOf(till.Pay(call))))
-      .toEqual(["receipt 1", "receipt 2", EXECUTED, EXECUTED, "receipt 3"])
+    const calls = [...durable ? OVERFLOWING : [{ key: "first" }], last]
+    yield* Effect.forEach(calls, (call) => till.Pay(call))
+    expect(yield* Effect.forEach(calls, (call) => outcomeOf(till.Pay(call)))).toEqual(calls.map(() => EXECUTED))
+    expect(yield* till.Pay({ key: "new" })).toBe(`receipt ${calls.length + 1}`)
   })
 })

@@ -45,8 +45,12 @@ export const makeTills = ({ durable, ...options }: TillOptions) => {
     init: () => Effect.sync(() => (counts.starts++, 0)),
     handlers: { Pay: pay, PayOwn: pay }
   })
-  const auth = Layer.succeed(Auth)((handler, { headers }) => Effect.provideService(handler, User, headers["user"]!))
-  return { Till, Tills, counts, Live: Layer.provide(Tills.layer, Layer.provide(TillLayer, auth)) }
+  const logins: Array<string> = []
+  const auth = Layer.succeed(Auth)((handler, { headers }) => {
+    logins.push(headers["user"]!)
+    return Effect.provideService(handler, User, headers["user"]!)
+  })
+  return { Till, Tills, counts, logins, Live: Layer.provide(Tills.layer, Layer.provide(TillLayer, auth)) }
 }
 
 /** Returns the response of a call, or else its code and what a caller may do about it. */
