@@ -17,10 +17,14 @@ export const UNSHARED_STATE: NamesByReason = {
     "adapters/yjs/serverCalls.ts idleClients",
     "src/model/schemas/ambiguousUnions.ts ambiguousUnions",
     "src/model/schemas/carriedFields.ts carryingSchema",
+    "src/model/schemas/copier.ts copierOf",
     "src/model/schemas/droppedFields.ts checkOf",
     "src/model/schemas/droppedFields.ts checkOfEncoded",
     "src/model/schemas/encodedStructs.ts mapperOfType",
     "src/model/schemas/masking.ts mayHaveUntraceableSecret",
+    "src/model/schemas/payloadFingerprints.ts canonical",
+    "src/model/schemas/payloadFingerprints.ts comparingCodecsOf",
+    "src/model/schemas/payloadFingerprints.ts withoutDefaults",
     "src/model/schemas/plainSchema.ts reorderUnions",
     "src/model/schemas/unionMembers.ts fieldsOf",
     "src/model/schemas/unknownFields.ts structsOf",
@@ -51,12 +55,11 @@ export const UNSHARED_STATE: NamesByReason = {
     "src/handoff/rejectedOffers.ts forcedToLeave",
     "src/messaging/calls/caller.ts NAME_ABSENT",
     "src/node/directory/processEventLog.ts lastId",
-    "src/process/state/stateMisuseChecks.ts turnCounts",
     "src/process/messages/handlers.ts lastHandlerId",
     "src/process/messages/handlers.ts nextHandlers",
     "src/process/messages/handlers.ts nextEffect",
     "src/process/messages/handlers.ts USE_WORKING_STATE",
-    "src/process/messages/idempotentCalls.ts missingKeysByProcess",
+    "src/process/messages/overflowResponses.ts missingKeysByProcess",
     "src/process/messages/mailbox.ts batchingProcess",
     "src/process/messages/explicitCommits.ts RECALLED",
     "src/process/state/processImage.ts NOT_STARTED",
@@ -79,6 +82,9 @@ export const UNSHARED_STATE: NamesByReason = {
     "adapters/sql/errors.ts databaseErrorCodes",
     "adapters/web/authorization.ts TIMED_OUT",
     "adapters/websocket/deathProofs.ts exitListeners"
+  ],
+  "It never leaves the function that throws and catches it.": [
+    "src/model/schemas/copyData.ts NOT_DATA"
   ],
   "All copies call the functions of the first copy, which use it.": [
     "adapters/internal/signals/signals.ts nodes",

@@ -156,8 +156,8 @@ it.each([0, 10, 30])(
 )
 
 it("a process with an uncommitted turn closes as soon as its quorum returns", async () => {
-  let instances = 0
-  const init = () => Effect.acquireRelease(Effect.sync(() => instances++), () => Effect.sync(() => instances--))
+  const closed: Array<string> = []
+  const init = (name: string) => Effect.addFinalizer(() => Effect.sync(() => closed.push(name)))
   const { cluster, registerOnA } = await open(["a", "b"], { durable: true, placement: Placement.quorum(2), init })
   const [name] = await registerOnA(1)
   await cluster.get("a", (jobs) => jobs.client(Job, name!).Increment())
@@ -166,9 +166,9 @@ it("a process with an uncommitted turn closes as soon as its quorum returns", as
   await cluster.pass(100)
   cluster.world.leave("b")
   await cluster.pass(500)
-  expect(instances).toBe(1)
+  expect(closed).not.toContain(name)
   cluster.start("b", "c")
-  await cluster.until("the process has closed", () => instances === 0, 2000)
+  await cluster.until("the process has closed", () => closed.includes(name!), 2000)
 })
 
 it.each([2000, 60_000])(

@@ -54,12 +54,15 @@ for (const [mode, options] of [["with a commit for each turn", {}], ["with group
     })
 
     it("hide pending writes from readers, and accept writes only in a turn", async () => {
-      const { add, depot, read, summary, turn } = await open()
+      const { add, depot, read, summary, texts, turn } = await open()
       let self: Self | undefined
       const slow = depot.fork(turn((own) => Effect.andThen(add("b")(self = own), Effect.sleep(1000))))
       await depot.until("the turn has written", () => self !== undefined)
       same(await depot.run(turn(summary, ONE, "Look")), "1: a")
-      assert.match(await depot.failure(turn(add("c"), ONE, "Look")), /^Encoding .*only a handler/)
+      assert.match(
+        await depot.failure(turn((own) => texts.set(own, "c", ""), ONE, "Look")),
+        /^Encoding .*only a handler/
+      )
       await depot.ended(slow)
       await depot.run(Process.commit(self!, add("d")(self!)))
       same(await read(), "3: a,b,d")

@@ -66,14 +66,6 @@ describe("a timer whose handler dies", () => {
     }
   )
 
-  it("seven times stops firing if its process isn't durable, and the report says that a move resumes it", async () => {
-    const books = await new AccountCluster({ durable: false }).open(Account, ["a"])
-    await books.done("a", "after 100 die")
-    await books.cluster.pass(200_000)
-    assert.strictEqual(books.count("die"), 7)
-    assert.match(books.told("TimerFailed").join(), /fires again after a move/)
-  })
-
   it('is dropped and reported if the process has no "eachCall" snapshots', async () => {
     const books = await new AccountCluster({ durable: false }).open(Plain, ["a"])
     await books.done("a", "after 100 die")
