@@ -98,7 +98,8 @@ export class SelfDeletion<P extends EndingProcess<P>> {
 
   /**
    * Delays the deletion of a process that has pending sends, and returns whether the deletion is delayed. The `stop` is
-   * stored, so the process is deleted after those sends on whichever node runs it.
+   * stored, so the process is deleted after those sends on whichever node runs it. The crash of a `temporary` process
+   * becomes a `stop` here, and so spends its keys too.
    */
   delayDeletionForSends(): boolean {
     const process = this.#process

@@ -167,7 +167,8 @@ export class Clients {
           if (!record.isOpened) return
           record.isClosing = true
           yield* operation.by === "stop" ? account.Close() : bank.unregister(name)
-          record.closedMs ??= this.#nowMs
+          record.isUnregistered ||= operation.by === "unregister"
+          if (record.isUnregistered || !record.isRefunded) record.closedMs ??= this.#nowMs
         }
       }
     })

@@ -52,6 +52,9 @@ export class AccountRecord {
   isClosing = false
   /** When its end was acknowledged. */
   closedMs: number | undefined
+  /** Whether a transfer has come back while it was ending, which withdraws a `stop`, but no acknowledged `unregister`. */
+  isRefunded = false
+  isUnregistered = false
   readonly deposits = new Map<number, Deposit>()
   readonly timers = new Map<number, Timer & { isAcknowledged: boolean }>()
   readonly showings: Array<Showing> = []

@@ -204,6 +204,11 @@ export const nodesOf = (
         const { payment, transfer } = send.payload
         const entry = yield* arrive(self, transfer, subjects.returned(transfer))
         ledger.reasons.set(entry, send.reason)
+        const record = ledger.accounts.get(self.name)
+        if (send.isEnding && record !== undefined && !record.isUnregistered) {
+          record.isRefunded = true
+          record.closedMs = undefined
+        }
         note(self.name, self.epoch, `has ${entry} back as ${send.reason}: ${send.detail}`)
         yield* finish(self, entry, payment)
       }),

@@ -105,13 +105,19 @@ export const callRules: ReadonlyArray<Rule> = [{
     "its handler has begun")
 }, {
   id: "key-twice",
-  says: "Of all calls with the same idempotency key, only one commits, for as long as the process remembers the key.",
+  says: "Of all calls with the same idempotency key, only one commits, for as long as the process remembers the key. " +
+    "A durable name remembers its keys after a `stop`, too.",
   needs: "stored turns",
-  *check({ fates, program, turns }) {
+  *check(facts) {
+    const { fates, program, turns } = facts
+    const outlastsLives = ({ id, name }: Run): boolean =>
+      program.durable && !facts.mayEndByOptions(name, id) && facts.endsOf(name, id).every((end) => is(end, "stop"))
     const keyed = turns.filter((turn) => is(turn.cause!, "keyedCall") && fates.ofTurn(turn))
     for (const turn of keyed) {
-      const first = keyed.find(({ cause, id, startMs, state }) =>
-        id < turn.id && state.life === turn.state.life && cause!.operation.key === turn.cause!.operation.key &&
+      const first = keyed.find(({ cause, id, name, startMs, state }) =>
+        name === turn.name &&
+        id < turn.id && (state.life === turn.state.life || outlastsLives(turn)) &&
+        cause!.operation.key === turn.cause!.operation.key &&
         turn.startMs < startMs + T.keysMsOf(program) - T.ROUNDING_MS
       )
       if (first !== undefined) yield { at: turn, text: `#${first.id} had the same key` }

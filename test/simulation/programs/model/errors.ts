@@ -167,6 +167,22 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
     ({ runs }) => runs.some(hasStaleChange)
   ),
   cause(
+    "key of a stopped process",
+    ["Encoding"],
+    "A call fails with `KeyReused` if a process of its name has committed the same key, and has then stopped. " +
+      "The crash of a `temporary` process with pending sends is stored as a `stop`.",
+    (request, facts) =>
+      is(request, "keyedCall") && request.detail!.includes("KeyReused") &&
+      facts.turns.some((turn) =>
+        turn.name === request.target && turn.id < request.end && is(turn.cause!, "keyedCall") &&
+        turn.cause!.operation.key === request.operation.key &&
+        (facts.fates.ofTurn(turn) !== false || facts.mayBeSplit(turn)) &&
+        (facts.endsOfLife(turn.name, turn.state.life, request.end).some((end) => is(end, "stop")) ||
+          (facts.program.options.restart === "temporary" && facts.crashesOf(turn.name, request.end).length > 0 &&
+            facts.steps("send").some(({ run, target }) => [run.name, target].includes(turn.name))))
+      )
+  ),
+  cause(
     "start has failed",
     ["StartFailed", "Crashed", ...CUT_OFF],
     "A request can fail if `acquire` or `init` fails or runs out of time while the request waits.",

@@ -13,6 +13,13 @@ const birthsOf = ({ runs }: Facts): ReadonlyArray<Run> => runs.filter(({ id, sta
 const changesOf = (facts: Facts, birth: Run): ReadonlyArray<Step> =>
   facts.steps(...CHANGES).filter((change) => lifeOf(change) === birth.id)
 
+const mayBeRefunded = ({ fates, runs }: Facts, stop: Step): boolean =>
+  runs.some((run) =>
+    run.place === "returned" && run.name === stop.run.name && run.id > stop.id && fates.ofTurn(run) !== false &&
+    run.steps.some((step) => is(step, ...P.MARKS, ...P.ENTRY_WRITES, ...P.TIMER_SETS)) &&
+    !run.steps.some((step) => is(step, "send", "stop") && !step.isLoose)
+  )
+
 /** The `stop` hooks that have seen the end of a name for which no step has asked. */
 const unaskedEnds = (facts: Facts): ReadonlyArray<Run> =>
   facts.runs.filter(({ id, name, place, reason }) =>
@@ -54,15 +61,18 @@ export const nameRules: ReadonlyArray<Rule> = [{
   }
 }, {
   id: "end-lost",
-  says: "A process whose deletion has been acknowledged never runs again.",
+  says: "A process whose deletion has been acknowledged never runs again. " +
+    "Only a refund withdraws a `stop`: a later `returned` hook that makes a change, and neither sends nor stops.",
   needs: "stored turns",
   *check(facts) {
     const { fates } = facts
     for (const birth of birthsOf(facts)) {
       const changes = changesOf(facts, birth)
       const end = facts.endsOf(birth.name).find((one) =>
-        is(one, "stop") ? changes.includes(one) && fates.of(one) : is(one, "unregister") && one.outcome === "ok" &&
-          changes.some((change) => fates.acknowledgedAt(change) < one.id)
+        is(one, "stop")
+          ? changes.includes(one) && fates.of(one) && !mayBeRefunded(facts, one)
+          : is(one, "unregister") && one.outcome === "ok" &&
+            changes.some((change) => fates.acknowledgedAt(change) < one.id)
       )
       if (end === undefined) continue
       if (facts.survives(birth)) yield { at: end, text: "its life goes on" }
