@@ -11,6 +11,7 @@ import { NO_CHAIN } from "../../process/messages/envelope.ts"
 import { isUndeliveredCallError, notRun } from "../../process/messages/notRunErrors.ts"
 import { outputGate } from "../../process/messages/outputGate.ts"
 import { countCall, turnCountingCall } from "../../process/messages/unrepeatableCalls.ts"
+import type { Turn } from "../../process/state/processImage.ts"
 import { FollowedViews } from "../../process/views/followedViews.ts"
 import { nodeOf, sectionId } from "../../protocol/rules/ids.ts"
 import { Channel } from "../../protocol/wire/wire.ts"
@@ -255,8 +256,11 @@ export const make = Effect.fnUntraced(function* (
     const turn = process && turnCountingCall(fiber, message, made.value)
     return turn === undefined
       ? send(to, message, made.value, fiber, process)
-      : countCall(turn, isCalleeOf(to), Effect.withFiber((fiber) => send(to, message, made.value, fiber, process)))
+      : sendCounted(turn, to, message, made.value, process)
   }
+
+  const sendCounted = (turn: Turn, to: Callee, message: Message, payload: unknown, process?: CallingProcess) =>
+    countCall(turn, isCalleeOf(to), Effect.withFiber((fiber) => send(to, message, payload, fiber, process)))
 
   const send = (
     to: Callee,

@@ -22,7 +22,7 @@ type CheckedPayload = Exit.Success<unknown, never> | Exit.Failure<never, CallErr
 /** Validates the input of a call or a cast, and copies it, so that the sender may change its objects afterwards. */
 export const makePayload = (name: string, message: Message, input: unknown): CheckedPayload => {
   try {
-    const copy = copyValue(message.payload, message.make(input))
+    const copy = copyValue(message.payload, message.isComplete?.(input) === true ? input : message.make(input))
     return copy._tag === "Success" ? copy as Exit.Success<unknown> : encodingFailure(name, describe(copy))
   } catch (error) {
     return encodingFailure(name, describeInvalidPayload(message, input, error))

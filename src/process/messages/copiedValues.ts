@@ -16,12 +16,15 @@ export const copyValue = (codec: PlainCodec, value: unknown): CopyExit => {
   try {
     return Exit.succeed(codec.copy === undefined ? value : codec.copy(value))
   } catch {
-    return catchAsFailure(() => {
-      const encoded = codec.encode(value)
-      return encoded._tag === "Success" ? codec.decode(copyData(encoded.value)) : encoded
-    })
+    return copyByCodec(codec, value)
   }
 }
+
+const copyByCodec = (codec: PlainCodec, value: unknown): CopyExit =>
+  catchAsFailure(() => {
+    const encoded = codec.encode(value)
+    return encoded._tag === "Success" ? codec.decode(copyData(encoded.value)) : encoded
+  })
 
 /** The end of the error for a handler that has failed with an error which its message doesn't declare. */
 export const UNDECLARED_ERROR: string =
@@ -39,12 +42,20 @@ interface Responder {
 export const copyResponse = (process: Responder, message: Message, exit: CopyExit): CopyExit => {
   if (exit._tag === "Failure") return copyError(process, message, exit)
   if (!message.isStream) return copyResult(process, message, exit.value)
-  if (message.success.copy === undefined) return exit
-  return Exit.succeed((exit.value as Stream.Stream<unknown, unknown>).pipe(
+  return message.success.copy === undefined
+    ? exit
+    : Exit.succeed(copyStream(process, message, exit.value as Stream.Stream<unknown, unknown>))
+}
+
+const copyStream = (
+  process: Responder,
+  message: Message,
+  stream: Stream.Stream<unknown, unknown>
+): Stream.Stream<unknown, unknown> =>
+  stream.pipe(
     Stream.catch((error) => Stream.fromEffect(copyResponse(process, message, Exit.fail(error)))),
     Stream.mapArrayEffect((elements) => Effect.forEach(elements, (element) => copyResult(process, message, element)))
-  ))
-}
+  )
 
 const copyResult = (process: Responder, message: Message, value: unknown): CopyExit => {
   const copy = copyValue(message.success, value)

@@ -76,6 +76,9 @@ it("A local call gives the result of a remote call, for 150 generated schemas", 
 
 const Names = Schema.Struct({ names: Schema.Json })
 const Token = Schema.Redacted(Schema.Struct({ id: Schema.String }), { disallowJsonEncode: true })
+const Table = Schema.Struct({
+  seats: Schema.optionalKey(Schema.Int).pipe(Schema.withConstructorDefault(Effect.succeed(2)))
+})
 const Adult = Schema.Struct({ age: Schema.Int })
 
 class Full extends Schema.TaggedError<Full>()("Full", { note: Schema.String }) {}
@@ -88,6 +91,7 @@ const Club = Process.make("Club", {
     Rpc.make("Join", { payload: { name: Schema.String }, success: Schema.Array(Schema.String) }),
     Rpc.make("Args", { success: Names }),
     Rpc.make("Keep", { payload: { value: Schema.Any } }),
+    Rpc.make("Book", { payload: { table: Table }, success: Table }),
     Rpc.make("Kept", { success: Schema.Any }),
     Rpc.make("Token", { success: Token }),
     Rpc.make("Invalid", { success: Schema.Union([Schema.Struct({ name: Schema.String }), Adult]) }),
@@ -106,6 +110,7 @@ const ClubLayer = Clubs.toLayer(Club, {
     Join: ({ name }, { state }) => Effect.map(Ref.get(state), ({ members }) => (members.push(name), members)),
     Args: (_, { args }) => Effect.succeed(args),
     Keep: ({ value }) => Effect.sync(() => kept = value),
+    Book: ({ table }) => Effect.succeed(table),
     Kept: () => Effect.succeed(kept),
     Token: () => Effect.succeed(Redacted.make({ id: "one", secret: "s3cret" })),
     Invalid: () => Effect.succeed({ age: 1.5, secret: "s3cret" }),
@@ -166,6 +171,10 @@ itAlone("A cast doesn't share its payload, and Schema.Any passes only what isn't
   yield* clubs.cast(Club, "chess", "Keep", { value: data })
   yield* club.Args()
   expectCopy(kept, data, data)
+})
+
+itAlone("A payload gets its defaults, even if it is valid without them", function* (clubs) {
+  expect(yield* clubs.ensure(Club, "chess", { names: [] }).Book({ table: {} })).toEqual({ seats: 2 })
 })
 
 itAlone("A value that only a local call can return has no undeclared fields either", function* (clubs) {
