@@ -31,6 +31,7 @@ export const ledger: SendLedger = {
   lastNumber: full.number,
   senders: [{ ...sender, serial: 3, refusal: undefined }, { ...sender, to: "adele", serial: 4, refusal }],
   lastSerial: 4,
+  refunds: undefined,
   forgottenNumber: 6,
   forgottenSerial: 2
 }

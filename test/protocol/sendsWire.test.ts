@@ -105,6 +105,7 @@ it("random records of sends arrive unchanged, and share no bytes with their fram
       lastNumber: count(),
       senders: list(() => ({ ...id(), to: text(), serial: count(), refusal: pick(undefined, refusal()) })),
       lastSerial: count(),
+      refunds: pick(undefined, count()),
       forgottenNumber: count(),
       forgottenSerial: count()
     }

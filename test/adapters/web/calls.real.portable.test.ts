@@ -47,9 +47,9 @@ describe.for(protocols)("the typed client over %s", (protocol) => {
     Effect.gen(function* () {
       const { url } = yield* serve(yield* node)
       const kitchen = (yield* Remote.connect(RoomApi, { url, protocol, webSocket }))("kitchen")
-      for (const call of [kitchen.Break(), kitchen.Misfit()]) {
+      for (const [call, reason] of [[kitchen.Break(), "Crashed"], [kitchen.Misfit(), "Encoding"]] as const) {
         const error = yield* Effect.flip(call)
-        assert.strictEqual(reasonOf(error), "Crashed")
+        assert.strictEqual(reasonOf(error), reason)
         assert.notInclude(JSON.stringify(error) + String(error), "hunter2")
       }
     }).pipe(Effect.scoped))

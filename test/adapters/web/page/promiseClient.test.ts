@@ -53,7 +53,7 @@ describe.for(protocols)("the client with promises over %s", (protocol) => {
   itVirtual("receives no details of a crash", () =>
     Effect.gen(function* () {
       const { kitchen, wire } = yield* start
-      same([yield* outcomeOf(kitchen.Break()), yield* outcomeOf(kitchen.Misfit())], ["Crashed", "Crashed"])
+      same([yield* outcomeOf(kitchen.Break()), yield* outcomeOf(kitchen.Misfit())], ["Crashed", "Encoding"])
       assert.notInclude(wire.received.join(""), SECRET)
     }))
 

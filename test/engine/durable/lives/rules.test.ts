@@ -209,6 +209,8 @@ describe("in a partition", () => {
     async (_, awayMs, expected) => {
       const { carts, holder, other } = await withEndedCopy()
       const { names, remove } = carts.storeOf(other)
+      // The deletion's last write follows its response.
+      await carts.cluster.pass(100)
       await carts.on(other, () => Effect.all([names.forget(Infinity), remove("Carts", NAME)]))
       carts.cluster.world.nodes.get(holder)!.machine.jump(awayMs)
       carts.stores.heal()

@@ -89,7 +89,7 @@ describe("a call with an idempotency key takes effect once", () => {
   it("even if it fails with an error that can't be encoded", async () => {
     const { burst, once, turn } = await open()
     const pay = once(add("1"), () => Effect.fail(0.5))
-    same(await burst("a", pay, pay, turn()), ["0.5", "Encoding", "1"])
+    same(await burst("a", pay, pay, turn()), ["Encoding", "Encoding", "1"])
   })
 
   it("at whichever step its handler is interrupted", async () => {
