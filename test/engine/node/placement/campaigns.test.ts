@@ -362,14 +362,22 @@ describe("the exchange of lists", () => {
   ])("after a roll call, a node %s", (_, theirs, expected, told) => {
     const { asked, elections, electorate, state } = steady()
     const sworms = [{ isHost: true, report: theirs && reportOf(theirs) }]
-    elections.onResponse(elections.ask([SHOP]), { responder: "1/b", port: undefined, lease: undefined, sworms }, state.nowMs)
+    elections.onResponse(
+      elections.ask([SHOP]),
+      { responder: "1/b", port: undefined, lease: undefined, sworms },
+      state.nowMs
+    )
     expect([electorate.list, asked()]).toEqual([expected, told])
   })
 
   it("a host gains its vote as soon as it has responded to a roll call", () => {
     const { elections, electorate, state } = hostOf({ voters: "a", members: alive("b") })
     const hear = (sworms: Array<{ isHost: boolean; report: undefined }>): VoterList => {
-      elections.onResponse(elections.ask([SHOP]), { responder: "1/b", port: undefined, lease: undefined, sworms }, state.nowMs)
+      elections.onResponse(
+        elections.ask([SHOP]),
+        { responder: "1/b", port: undefined, lease: undefined, sworms },
+        state.nowMs
+      )
       return electorate.list
     }
     expect([hear([]), hear([{ isHost: true, report: undefined }])]).toEqual([listOf(1, "a"), listOf(2, "ab")])
