@@ -47,7 +47,12 @@ describe.each(userHosts)("In %s", (kind) => {
         { global: true }
       )
       const { port } = yield* serveIn(kind, Layer.merge(Web.layerAll([], { path: "/api", origins: ["*"] }), Login))
-      for (const [request, status] of [[upgradeOf("/api"), 101], [head("GET /api/openapi.json"), 200]] as const) {
+      for (
+        const [request, status] of [[upgradeOf("/api?sworm-knows-user"), 101], [
+          head("GET /api/openapi.json"),
+          200
+        ]] as const
+      ) {
         for (const origin of ["https://other.example", "http://here"]) {
           const fromPage = request.replace("\r\n", `\r\norigin: ${origin}\r\ncookie: user=ada\r\n`)
           assert.strictEqual(yield* statusOf(port, fromPage), status)
