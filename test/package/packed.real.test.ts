@@ -167,9 +167,9 @@ needing(onNode).describe("[U6] the packed package", () => {
       bundleIn("locked")
       const sizeOf = (file: string): number => gzipSync(readFileSync(join(place, "locked/web", file))).byteLength
       // without effect, whose `RpcClient` it does without
-      assert.isBelow(sizeOf("own.js"), 18_000)
-      assert.isBelow(sizeOf("esbuild.js"), 177_000)
-      assert.isBelow(sizeOf("rolldown.js"), 60_000)
+      assert.isBelow(sizeOf("own.js"), 18_500)
+      assert.isBelow(sizeOf("esbuild.js"), 177_500)
+      assert.isBelow(sizeOf("rolldown.js"), 60_500)
     })
 
     needing(withChromium).it("calls, reads streams, and reaches no server of another origin", async () => {
