@@ -64,7 +64,8 @@ const layerOf = (database: string, failure?: CallError) => {
         yield* self.send(Keeper, self.name, "Fail", { error })
         yield* self.send(Lates.receiver(Late), "late", "Note", { place: "pending send", error }, { start: {} })
       }),
-      Keyed: () => fail,
+      // A key remembers a `CallError` only if its turn has changed something.
+      Keyed: (_, self) => Effect.tapError(fail, (error) => entries.set(self, "keyed", error)),
       Fail: () => fail,
       Read: Effect.fnUntraced(function* (_, self) {
         const collection = Option.getOrThrow(yield* entries.get(self, "only"))
