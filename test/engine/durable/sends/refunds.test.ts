@@ -55,6 +55,15 @@ describe.each(backends)("on %s, a refund", (backend) => {
   })
 })
 
+it("If returned changes the state and stops, a waiting unregister finds the process deleted", async () => {
+  const bank = await openAlone()
+  bank.onReturn = () => ["+refund", "stop"]
+  await bank.done("a", ADA, SEND)
+  expect(textOf(await bank.cluster.ask("a", (names) => names.unregister(ADA)))).toContain("NotRegistered")
+  expect([await exists(bank), bank.cluster.world.nodes.get("a")!.machine.warnings.join()])
+    .toEqual([false, expect.not.stringContaining("is not deleted")])
+})
+
 it("A refund starts an expired lease over", async () => {
   const bank = await new Tellers("gossip").open(["a"], BO)
   await bank.cluster.get("a", (names) => names.register(ADA, Account, {}, { lease: 2000 }))
