@@ -11,7 +11,7 @@ import type { LocalProcess } from "../../process/localProcess.ts"
 import { toBytes } from "./payloads.ts"
 import type { StoredSend } from "./rules.ts"
 
-/** What a run of `returned` means for a pending deletion. `"discarded"` is a refund that is deleted with its process. */
+/** The effect of a `returned` hook on a pending deletion. `"discarded"` is a refund that is deleted with its process. */
 export type RefundVerdict = "no refund" | "cancels" | "discarded"
 
 /** Encodes the process's state for a later comparison, since a handler may change the state in place. */

@@ -17,7 +17,7 @@ import type { RowStore } from "./rowStore.ts"
 import type { NamedProcess } from "./storedResponses.ts"
 import type { StoreRequestFailure } from "./storeRequests.ts"
 
-/** What the deletion of a process does to the spent keys of its name. */
+/** The change that a commit makes to the spent keys of a name. */
 export interface SpentKeysChange {
   readonly generations: ReadonlyArray<SpentGeneration>
   readonly items: ReadonlyArray<ItemWrite>
