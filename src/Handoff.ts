@@ -106,6 +106,16 @@ export interface Stay {
   readonly detail: string
 }
 
+/** What a drained node still does for a sworm, apart from running its processes. */
+export interface Duty {
+  readonly sworm: string
+  /** The node has a vote in the sworm's majority, or is the replica of processes on other nodes. */
+  readonly kind: "vote" | "replicas"
+  /** Whether another node is to take the duty, which it has not done yet. Otherwise no other node can take it. */
+  readonly isPassing: boolean
+  readonly detail: string
+}
+
 /** The progress of a drain. */
 export interface DrainProgress {
   /** The node that is being drained. */
@@ -121,6 +131,8 @@ export interface DrainProgress {
    * same limit.
    */
   readonly stays: ReadonlyArray<Stay>
+  /** The duties that stay with the node. Only the final report has them. */
+  readonly duties: ReadonlyArray<Duty>
   /** Whether this is the final report. */
   readonly isFinal: boolean
 }
@@ -179,9 +191,10 @@ export interface Handoff {
   readonly uncordon: (node?: string) => Effect.Effect<void, Unavailable>
   /**
    * Cordons a node and moves its processes to uncordoned nodes, `concurrentMoves` at a time. The node remains a member.
+   * The drain then waits until other nodes have taken its votes and its replicas, so that the node can be switched off.
    *
-   * The stream reports progress several times per second. It ends when the node is empty, no other node can take the
-   * remaining processes, the node is uncordoned, or the deadline passes. Remaining processes keep running on the node.
+   * The stream reports progress several times per second. It ends when the node has only what no other node can take, the
+   * node is uncordoned, or the deadline passes. Remaining processes keep running on the node.
    *
    * The drain continues if you stop reading the stream. If a drain is already in progress, the stream reports on that
    * drain, and the original deadline applies.

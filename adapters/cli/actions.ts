@@ -2,7 +2,7 @@
 import { Console, Effect, Option, Stream } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 import process from "node:process"
-import type { DrainProgress } from "../../src/Handoff.ts"
+import type { DrainProgress, Duty } from "../../src/Handoff.ts"
 import { whyTooDeep } from "../observe/depthLimit.ts"
 import { CommandError, ExitCode, post, streamLines } from "./httpClient.ts"
 import { commonFlags, type Output, printingOutput, processArguments, swormOf, withTarget } from "./options.ts"
@@ -117,6 +117,8 @@ const progressBar = ({ left, moved }: DrainProgress): string => {
   return `[${"#".repeat(filledWidth)}${".".repeat(BAR_WIDTH - filledWidth)}] ${moved} moved, ${left} left`
 }
 
+const describeDuty = ({ detail, kind, sworm }: Duty): string => `The node keeps its ${kind} of "${sworm}": ${detail}`
+
 export const drain = Command.make(
   "drain",
   { ...commonFlags, node, seconds },
@@ -136,14 +138,19 @@ export const drain = Command.make(
         )
       })
       if (!options.json && process.stdout.isTTY) yield* Console.log("")
-      if (lastProgress === undefined || lastProgress.left === 0) return
+      if (lastProgress === undefined) return
+      const { duties, left, stays } = lastProgress
+      const dutyLines = duties.map(describeDuty)
+      if (left === 0 && !duties.some(({ isPassing }) => isPassing)) {
+        return yield* Effect.forEach(options.json ? [] : dutyLines, (line) => Console.log(yellow(line)))
+      }
       return yield* new CommandError({
         code: ExitCode.refused,
-        message: `${lastProgress.left} processes stay where they are`,
-        details: lastProgress.stays.map(({ detail, name }) => `"${name}": ${detail}`)
+        message: left === 0 ? "Other nodes still rely on this one" : `${left} processes stay where they are`,
+        details: [...stays.map(({ detail, name }) => `"${name}": ${detail}`), ...dutyLines]
       })
     }))
-).pipe(Command.withDescription("Moves all processes off a node, so that the node can be stopped"))
+).pipe(Command.withDescription("Moves all processes, votes and replicas off a node, so that the node can be stopped"))
 
 export const cordon = makeCordon("cordon", "Stops placing new processes on a node", "The node gets no new processes")
 export const uncordon = makeCordon(

@@ -80,7 +80,7 @@ export const sections = (): ReadonlyArray<string> => [
   "## Every backend",
   "`Gossip.layer`, `Postgres.layer` and `Etcd.layer` take the following options. The strict backends (PostgreSQL and\n" +
   "etcd) have no `maxTombs` or `onReturn`, because a returning node never runs processes that have failed over. They also\n" +
-  "have no `stopWithin` or `settleTimeout`, because a network partition leaves no independent sides to stop or merge.",
+  "have no `stopWithin`, `witness` or `settleTimeout`, because a network partition leaves no independent sides to stop or merge.",
   tableOf("src/membership/options.ts", ["EngineOptions"]),
 
   "## Gossip",

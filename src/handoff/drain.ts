@@ -1,6 +1,6 @@
-/** Draining: a cordoned node that stays a member hands off all its processes, and reports its progress. */
+/** Draining: a cordoned node that stays a member hands off its processes, votes and replicas, and reports its progress. */
 import { Deferred, Effect } from "effect"
-import type { DrainProgress, Stay } from "../Handoff.ts"
+import type { DrainProgress, Duty, Stay } from "../Handoff.ts"
 import type { Core } from "../node/core.ts"
 import { whyNoHostIsDurable } from "../node/placement/durableHosts.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
@@ -15,6 +15,11 @@ const RETRY_MIN_MS = 50
 const RETRY_MAX_MS = 1000
 const MAX_LISTED_STAYING_PROCESSES = 100
 
+const VOTE_DETAILS = {
+  passing: "the other voters have not yet agreed on a list without it",
+  kept: "no other node can take its place as a voter"
+}
+
 /** The state of one drain. */
 class Drain {
   readonly ended = Deferred.makeUnsafe<void>()
@@ -28,11 +33,13 @@ class Drain {
 export class Drainer {
   readonly #core: Core
   readonly #mover: Mover
+  readonly #replicaDuties: () => ReadonlyArray<Duty>
   #latestDrain: Drain | undefined
 
-  constructor(core: Core, mover: Mover) {
+  constructor(core: Core, mover: Mover, replicaDuties: () => ReadonlyArray<Duty>) {
     this.#core = core
     this.#mover = mover
+    this.#replicaDuties = replicaDuties
   }
 
   /** Cordons this node and begins a drain. If a drain is already running, it continues with its own deadline. */
@@ -92,7 +99,17 @@ export class Drainer {
         stays.push({ sworm: process.sworm, name: process.name, detail })
       }
     }
-    return { node: node.id, moved: drain.moved, left, failed, stays, isFinal: why !== undefined }
+    const isFinal = why !== undefined
+    return { node: node.id, moved: drain.moved, left, failed, stays, duties: isFinal ? this.#duties() : [], isFinal }
+  }
+
+  #duties(): ReadonlyArray<Duty> {
+    const { quorum } = this.#core
+    const votes = quorum.swormsWithElections().flatMap((sworm): Array<Duty> => {
+      const vote = quorum.elections.ownVoteIn(sworm)
+      return vote === "none" ? [] : [{ sworm, kind: "vote", isPassing: vote === "passing", detail: VOTE_DETAILS[vote] }]
+    })
+    return [...votes, ...this.#replicaDuties()]
   }
 
   /** The reason why a process never moves, if there is one. */
@@ -110,7 +127,12 @@ export class Drainer {
     let waitMs = RETRY_MIN_MS
     while (this.#shouldContinue()) {
       const { isWaiting, movable } = this.#findMovable(drain)
-      if (movable.length === 0 && !isWaiting) return this.#end(drain, "placement accepts no other node for it")
+      if (movable.length === 0 && !isWaiting) {
+        if (!this.#duties().some(({ isPassing }) => isPassing)) {
+          return this.#end(drain, "placement accepts no other node for it")
+        }
+        this.#core.quorum.requestContactNow()
+      }
       const movedBefore = drain.moved
       const pace = { concurrency: options.concurrentMoves }
       const targetOf = (process: LocalProcess): string | undefined => this.#pickTarget(drain, process)

@@ -1,5 +1,6 @@
 /** Builds the parts that move processes. */
 import type { Effect } from "effect"
+import type { Duty } from "../Handoff.ts"
 import type { Kinds } from "../kinds/kind.ts"
 import type { Core } from "../node/core.ts"
 import { awaitCastsAsLastHost } from "./awaitQueuedCasts.ts"
@@ -22,7 +23,7 @@ export interface HandoffParts {
   readonly leave: Effect.Effect<void>
 }
 
-export const makeHandoff = (core: Core, kinds: Kinds): HandoffParts => {
+export const makeHandoff = (core: Core, kinds: Kinds, replicaDuties: () => ReadonlyArray<Duty>): HandoffParts => {
   const { authority } = core.parts
   const backend = authority === undefined ? moveOnGossip : moveOnStrictBackend(core, authority, kinds)
   const mover = new Mover(core, backend, kinds.exits)
@@ -35,7 +36,7 @@ export const makeHandoff = (core: Core, kinds: Kinds): HandoffParts => {
     mover,
     budget,
     rebalancer,
-    draining: new Drainer(core, mover),
+    draining: new Drainer(core, mover, replicaDuties),
     awaitCastsAsLastHost: (sworm) => awaitCastsAsLastHost(core, withinBudget, sworm),
     leave: makeLeave(core, rebalancer.handOffAll, withinBudget, kinds)
   }

@@ -21,7 +21,8 @@ const gossipOnlyOptions: ForeignOptions = {
   forgetAfter: EVICTION_REASON,
   maxTombs: EVICTION_REASON,
   onReturn: EVICTION_REASON,
-  settleTimeout: "a process never has two instances"
+  settleTimeout: "a process never has two instances",
+  witness: "the leases decide which side of a network partition continues"
 }
 
 const strictOnlyOptions: ForeignOptions = {

@@ -101,6 +101,14 @@ export interface EngineOptions {
    */
   readonly stopWithin?: Duration.Input | undefined
   /**
+   * Whether this node may vote as a _witness_ in the majority of a sworm that has fewer than three voting hosts. The sworm
+   * then survives the loss of any one machine, but a lone host stops if it loses both of its witnesses.
+   *
+   * A witness has joined before the sworm's oldest host or at least ten minutes ago, has the same `stopWithin` as the hosts,
+   * and shares no machine with another voter. Pass `false` for a node that often ends without a shutdown. Default `true`.
+   */
+  readonly witness?: boolean | undefined
+  /**
    * How many bytes of memory this node uses for other nodes' snapshots.
    *
    * Above this limit, the node rejects snapshots that need more room, and they are sent to other nodes instead. If all
@@ -164,6 +172,7 @@ export interface ResolvedOptions {
   readonly tombAgeMs: number
   readonly maxTombs: number
   readonly stopWithinMs: number
+  readonly witness: boolean
   readonly settleTimeoutMs: number
   readonly snapshotBytes: number | undefined
   readonly maxMemoryBytes: number | undefined
@@ -188,6 +197,7 @@ export const resolveOptions = (options: EngineOptions, maxFrameBytes: number): R
   syncIntervalMs: millis(options.syncInterval, "1 second"),
   joinGraceMs: millis(options.joinGrace, "2 seconds"),
   onReturn: options.onReturn ?? "register",
+  witness: options.witness ?? true,
   settleTimeoutMs: millis(options.settleTimeout, "60 seconds"),
   stopWithinMs: millis(options.stopWithin, "2 seconds"),
   snapshotBytes: options.snapshotBytes,

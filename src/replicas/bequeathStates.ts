@@ -75,9 +75,9 @@ const possibleHeirs = (
   { name, sworm }: Bequest
 ): Array<SectionId> => {
   const hash = hash32(name)
-  // The registry drops the offer of a dead host that has no process, but such a host keeps its vote on a stopped side.
+  // The registry drops the offer of a dead host that has no process, but such a host stays listed on a stopped side.
   const isHost = (section: SectionId): boolean =>
-    directory.offer(sworm, section) !== undefined || quorum.votersOf(sworm).includes(section)
+    directory.offer(sworm, section) !== undefined || quorum.elections.listOf(sworm)?.hosts.includes(section) === true
   const isCandidate = (member: MemberRecord): boolean => {
     const section = sectionOf(member)
     const mayStay = members.isGone(section) ? mayReturn(members, section) : member.status !== "leaving"

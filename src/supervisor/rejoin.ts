@@ -86,7 +86,9 @@ export const rejoinCluster = (
       else if (mode === "register") {
         // Only the hosts of a sworm with voters know whether this side has run it.
         const isFenced = (sworm: string): boolean =>
-          processes.hosted(sworm) === undefined ? core.quorum.votersOf(sworm).length > 0 : stoppedSworms.has(sworm)
+          processes.hosted(sworm) === undefined
+            ? core.quorum.elections.listOf(sworm) !== undefined
+            : stoppedSworms.has(sworm)
         const unfencedNames = knownNames.filter(({ sworm }) => !isFenced(sworm))
         preserveNamesOfOthers(core, unfencedNames, convergence.isForgotten)
       }

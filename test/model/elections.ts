@@ -9,6 +9,7 @@ import {
   isQuorumOf,
   mergeLists,
   nextVersion,
+  type Seats,
   setsInForce,
   supports,
   type VoterList,
@@ -51,6 +52,7 @@ interface ElectionState {
 
 const survives = Placement.keepMajority().survives!
 const namesOf = (voters: VoterSet): string => voters.map(nodeOf).join("")
+const seatsOf = (voters: VoterSet): Seats => ({ voters, witnesses: [], hosts: voters, outvoted: [] })
 const isProposing = ({ sent }: Attempt): boolean =>
   sent.proposal !== undefined && sent.proposal.ballot.round === sent.promised!.round &&
   sent.proposal.ballot.proposer === sent.promised!.proposer
@@ -65,14 +67,14 @@ const begin = (node: ElectionNode, sent: VoterList): ElectionNode => ({
 function* conclusions(rules: ElectionRules, node: ElectionNode, all: VoterSet): Generator<Step<ElectionNode>> {
   const { attempt, list, self } = node
   if (attempt === undefined) return
-  const hasQuorum = isQuorumOf(survives, attempt.sent.voters, new Set(attempt.supporters))
+  const hasQuorum = isQuorumOf(survives, attempt.sent, new Set(attempt.supporters))
   if (isProposing(attempt)) {
     const chosen = nextVersion(attempt.sent)
     if (hasQuorum) yield [`chooses ${namesOf(chosen.voters)}`, { self, list: mergeLists(list, chosen) }]
   } else if ((hasQuorum || !rules.asksForPromises) && supports(list, attempt.sent)) {
     for (const other of all.filter((one) => one !== self)) {
       const wanted = all.filter((one) => list.voters.includes(one) !== (one === other))
-      const proposed = withProposal(rules.adoptsProposals ? list : { ...list, proposal: undefined }, wanted)
+      const proposed = withProposal(rules.adoptsProposals ? list : { ...list, proposal: undefined }, seatsOf(wanted))
       if (wanted.length > 0) yield [`proposes ${namesOf(proposed.proposal!.voters)}`, begin(node, proposed)]
     }
   }
@@ -111,7 +113,7 @@ const violation = ({ nodes }: ElectionState): string | undefined => {
   }
   const runs = (side: ReadonlyArray<ElectionNode>): boolean =>
     side.length > 0 && setsInForce(side.map(({ list }) => list).reduce(mergeLists))
-      .every((voters) => isQuorumOf(survives, voters, new Set(side.map(({ self }) => self))))
+      .every((seats) => isQuorumOf(survives, seats, new Set(side.map(({ self }) => self))))
   for (let mask = 1; mask < 1 << nodes.length - 1; mask++) {
     const sides = [1, 0].map((bit) => nodes.filter((_, at) => (mask >> at & 1) === bit))
     if (sides.every(runs)) return `${sides.map((side) => namesOf(side.map(({ self }) => self))).join(" and ")} both run`
@@ -132,7 +134,7 @@ const keyOf = ({ attempts, nodes }: ElectionState): string =>
 /** Searches for a history after which two lists are chosen, or two sides of a partition would both run. */
 export const exploreElections = (rules: ElectionRules, world: ElectionWorld): Exploration => {
   const all = [..."abcde".slice(0, world.nodes)].map((id, at) => sectionId(id, at + 1))
-  const list = { version: 1, voters: all.slice(0, world.voters) }
+  const list = { version: 1, ...seatsOf(all.slice(0, world.voters)) }
   return shortestHistory<ElectionState>({
     first: { attempts: world.attempts, nodes: all.map((self) => ({ self, list })) },
     next: (state) => next(rules, state),

@@ -3,7 +3,7 @@
 import { describe, expect, it } from "vitest"
 import { exploreStates, type StateRules, stateRules, type StateWorld } from "./cutOffStates.ts"
 import { type ElectionRules, electionRules, type ElectionWorld, exploreElections } from "./elections.ts"
-import { crashOneByOne, exploreVoters, type VoterRules, voterRules, type VoterWorld } from "./voters.ts"
+import { crashOneByOne, exploreVoters, type VoterRules, voterRules, type VoterWorld } from "./voterChanges.ts"
 
 const TIMEOUT_MS = 300_000
 

@@ -1,4 +1,4 @@
-/** The exhaustive search of the small models of partitions: `quorum.ts`, `voters.ts` and `cutOffStates.ts`. */
+/** The exhaustive search of the small models of partitions, such as `quorum.ts`, `voters.ts` and `cutOffStates.ts`. */
 
 export type Step<State> = readonly [label: string, State]
 

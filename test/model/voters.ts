@@ -1,220 +1,226 @@
 /**
- * A model of a majority whose voters change: silent members lose their votes, and nodes join, return and restart.
+ * A model of who has a vote, which runs the engine's own rules (`protocol/rules/nextSeats.ts`). An operator performs the steps
+ * of one operation, and one machine is cut off for good at any moment. Afterwards, the hosts that stay must run.
  *
- * Any single message may be lost, which includes one-way cuts, and any member may seem silent. After each step, the
- * model tries every partition, and at most one side may have a majority. The model has no time, since `quorum.ts` covers
- * the wait between two majorities. Competing proposals block further changes here, and `elections.ts` resolves them.
+ * A change of the list is one step here, since `voterChanges.ts` and `elections.ts` cover the agreement on it.
  */
+import { nodeOf, type SectionId, sectionId } from "../../src/protocol/rules/ids.ts"
+import { majority } from "../../src/protocol/rules/majority.ts"
+import { nextSeats, type Standing } from "../../src/protocol/rules/nextSeats.ts"
+import {
+  isQuorumOf,
+  isQuorumOfRest,
+  keyOfSeats,
+  NO_VOTERS,
+  type Seats,
+  type VoterFate
+} from "../../src/protocol/rules/voterLists.ts"
 import { type Exploration, shortestHistory, type Step } from "./shortestHistory.ts"
 
-export interface VoterRules {
-  /** A silent member loses its vote. */
-  readonly shrinks: boolean
-  /** A change takes effect only once a majority of the former voters has accepted it. */
-  readonly acknowledged: boolean
-  /**
-   * A side that knows of a proposed change needs a majority both before and after that change. Changing one vote at a
-   * time is no substitute, because a tie lets half of the voters continue.
-   */
-  readonly joint: boolean
-  /** An outvoted member that returns has no vote until a change gives it one. */
-  readonly admitsReturns: boolean
-  /** The same holds for a new node. */
-  readonly admitsJoins: boolean
-  /** The same holds for a restarted voter, which has forgotten the changes that it has accepted. */
-  readonly admitsSuccessors: boolean
-  /** A side leaves out a voter whose successor it includes, but only if it also includes all other voters. */
+export interface SeatRules {
+  /** A voter that is leaving, or is cordoned and empty, gives up its vote. */
+  readonly resignsEarly: boolean
+  /** It does so only once each other voter has responded again, or has lost its vote. */
   readonly awaitsOtherVoters: boolean
-  /**
-   * Such a side also includes the nodes that have joined since. The engine can only wait for the members that it knows,
-   * so the history without this rule is a limit of the engine.
-   */
-  readonly awaitsNewNodes: boolean
-  /** A node forms a cluster only if most of its peers have connected or refused, and none of them has a cluster. */
-  readonly awaitsMostPeers: boolean
-  /** It even waits for all of its peers. */
-  readonly awaitsAllPeers: boolean
+  /** It waits for that even if no host stays. */
+  readonly awaitsWithoutHosts: boolean
+  /** Beside exactly two staying voters, one such node remains a witness. */
+  readonly keepsThirdVoter: boolean
+  /** A failover waits for the silence of a host without a vote, as for a voter's. */
+  readonly awaitsSilenceOfResigned: boolean
+  /** Other members make up three voters. */
+  readonly hasWitnesses: boolean
+  /** These three are on three machines. */
+  readonly separatesMachines: boolean
+  /** A member that is younger than the hosts, and than ten minutes, is no witness. */
+  readonly excludesScripts: boolean
+  /** A witness never wins a tie against a host. */
+  readonly prefersHosts: boolean
+  /** Witnesses change the list without a host. */
+  readonly witnessesPropose: boolean
 }
 
-export const voterRules: VoterRules = {
-  shrinks: true,
-  acknowledged: true,
-  joint: true,
-  admitsReturns: true,
-  admitsJoins: true,
-  admitsSuccessors: true,
+export const seatRules: SeatRules = {
+  resignsEarly: true,
   awaitsOtherVoters: true,
-  awaitsNewNodes: true,
-  awaitsMostPeers: true,
-  awaitsAllPeers: true
+  awaitsWithoutHosts: true,
+  keepsThirdVoter: true,
+  awaitsSilenceOfResigned: true,
+  hasWitnesses: true,
+  separatesMachines: true,
+  excludesScripts: true,
+  prefersHosts: true,
+  witnessesPropose: true
 }
-
-export interface VoterWorld {
-  /** The number of nodes, of which the first `voters` have formed the cluster. The others are about to join. */
-  readonly nodes: number
-  readonly voters: number
-  readonly changes: number
-  readonly restarts: number
-}
-
-/** A list of voters has one letter for each boot, the senior first. A node's second boot has the capital letter. */
-type Voters = string
-
-interface VoterNode {
-  readonly boot: string
-  /** The number of changes that the node knows to be in effect, or -1 if it knows no cluster. */
-  readonly version: number
-  readonly voters: Voters
-  /** The next voters, if the node has accepted a change. It accepts only one for each version. */
-  readonly accepted: Voters | undefined
-}
-
-interface VoterState {
-  readonly nodes: ReadonlyArray<VoterNode>
-  readonly changes: number
-  readonly restarts: number
-}
-
-const BOOTS = "abcde"
-
-const withoutCluster = (boot: string): VoterNode => ({ boot, version: -1, voters: "", accepted: undefined })
-
-const bootsOf = (nodes: ReadonlyArray<VoterNode>): string => nodes.map(({ boot }) => boot).join("")
-
-/** A tie goes to the voter that has served longest. */
-const isMajority = (side: string, voters: Voters): boolean => {
-  let count = 0
-  for (const voter of voters) if (side.includes(voter)) count++
-  return count * 2 > voters.length || (count * 2 === voters.length && count > 0 && side.includes(voters[0]!))
-}
-
-/** Returns the voters that a side counts. Without the rules of admission, a node has a vote as soon as it is seen. */
-const countedVoters = (rules: VoterRules, world: VoterWorld, side: string, voters: Voters): Voters => {
-  let counted = voters
-  for (const boot of side) {
-    const firstBoot = boot.toLowerCase()
-    if (counted.includes(boot)) continue
-    if (counted.includes(firstBoot)) counted = rules.admitsSuccessors ? counted : counted.replace(firstBoot, boot)
-    else if (!(BOOTS.slice(0, world.voters).includes(boot) ? rules.admitsReturns : rules.admitsJoins)) counted += boot
-  }
-  return counted
-}
-
-/** Whether these nodes, out of all nodes, run processes once they have exchanged what they know. */
-const runs = (
-  rules: VoterRules,
-  world: VoterWorld,
-  nodes: ReadonlyArray<VoterNode>,
-  all: ReadonlyArray<VoterNode> = nodes
-): boolean => {
-  const side = bootsOf(nodes)
-  const latest = Math.max(...nodes.map(({ version }) => version))
-  const winsWithoutCrashed = (voters: Voters): boolean => {
-    const rest = [...voters].filter((voter) => side.includes(voter) || !side.includes(voter.toUpperCase())).join("")
-    const absent = all.filter((node) => !nodes.includes(node))
-    return rest !== voters && isMajority(side, rest) &&
-      !(rules.awaitsOtherVoters && [...rest].some((voter) => !side.includes(voter))) &&
-      !(rules.awaitsNewNodes && absent.some(({ boot, version }) => version >= 0 && !voters.includes(boot)))
-  }
-  const wins = (voters: Voters): boolean =>
-    isMajority(side, countedVoters(rules, world, side, voters)) || winsWithoutCrashed(voters)
-  return latest >= 0 &&
-    nodes.every(({ accepted, version, voters }) =>
-      version < latest || (wins(voters) && (!rules.joint || accepted === undefined || wins(accepted)))
-    )
-}
-
-const subsetOf = <A>(items: ReadonlyArray<A>, mask: number): Array<A> => items.filter((_, at) => mask >> at & 1)
-
-const twoMajorities = (rules: VoterRules, world: VoterWorld, { nodes }: VoterState): string | undefined => {
-  const running: Array<number> = []
-  for (let side = 1; side < 1 << nodes.length; side++) {
-    if (!runs(rules, world, subsetOf(nodes, side), nodes)) continue
-    const other = running.find((earlier) => (earlier & side) === 0)
-    if (other !== undefined) return `${bootsOf(subsetOf(nodes, other))} and ${bootsOf(subsetOf(nodes, side))} both run`
-    running.push(side)
-  }
-  return undefined
-}
-
-/** Returns the lists of voters that differ by one vote. */
-const proposalsOf = (rules: VoterRules, { nodes }: VoterState, { boot, voters }: VoterNode): Array<Voters> => [
-  ...[...rules.shrinks ? voters : ""].filter((other) => other !== boot).map((other) => voters.replace(other, "")),
-  ...[...bootsOf(nodes)].filter((other) => !voters.includes(other)).map((other) => voters + other)
-]
-
-function* next(rules: VoterRules, state: VoterState): Generator<Step<VoterState>> {
-  const { changes, nodes, restarts } = state
-  for (const [at, node] of nodes.entries()) {
-    const { accepted, boot, version, voters } = node
-    const change = (by: Partial<VoterNode>): VoterState => ({ ...state, nodes: nodes.with(at, { ...node, ...by }) })
-    const inEffect = (now: Voters): VoterState => change({ version: version + 1, voters: now, accepted: undefined })
-    if (changes > 0 && accepted === undefined && voters.includes(boot)) {
-      for (const proposal of proposalsOf(rules, state, node)) {
-        const proposed = rules.acknowledged ? change({ accepted: proposal }) : inEffect(proposal)
-        yield [`${boot} ${rules.acknowledged ? "proposes" : "switches to"} ${proposal}`, {
-          ...proposed,
-          changes: changes - 1
-        }]
-      }
-    }
-    if (accepted !== undefined) {
-      const acceptors = nodes.filter((other) => other.version === version && other.accepted === accepted)
-      if (isMajority(bootsOf(acceptors), voters)) yield [`${boot} puts ${accepted} into effect`, inEffect(accepted)]
-    }
-    for (const other of nodes) {
-      const hasProposal = other.version === version && accepted === undefined && other.accepted !== undefined
-      if (other.version > version || hasProposal) yield [`${other.boot} reaches ${boot}`, change({ ...other, boot })]
-    }
-    if (restarts > 0 && BOOTS.includes(boot)) {
-      yield [`${boot} restarts`, { ...change(withoutCluster(boot.toUpperCase())), restarts: restarts - 1 }]
-    }
-    const starting = nodes.filter((other) => other.version < 0).length
-    const mayForm = rules.awaitsAllPeers ? starting === nodes.length : !rules.awaitsMostPeers ||
-      starting * 2 > nodes.length
-    if (version < 0 && mayForm) yield [`${boot} forms a cluster`, change({ version: 0, voters: boot })]
-  }
-}
-
-const firstOf = ({ changes, nodes, restarts, voters }: VoterWorld): VoterState => ({
-  nodes: [...BOOTS.slice(0, nodes)].map((boot, at) =>
-    at < voters ? { boot, version: 0, voters: BOOTS.slice(0, voters), accepted: undefined } : withoutCluster(boot)
-  ),
-  changes,
-  restarts
-})
-
-const keyOf = ({ changes, nodes }: VoterState): string =>
-  changes + nodes.map(({ accepted = "", boot, version, voters }) => `${boot}${version}${voters}>${accepted}`).join()
-
-/** Searches for a history after which two sides of a partition would both run. */
-export const exploreVoters = (rules: VoterRules, world: VoterWorld): Exploration =>
-  shortestHistory({
-    first: firstOf(world),
-    next: (state) => next(rules, state),
-    violation: (state) => twoMajorities(rules, world, state),
-    keyOf
-  })
 
 /**
- * Crashes the nodes one after another, the senior first, until two are left. The survivors have time to agree in between.
- * Returns the history if they stop, and otherwise an empty list.
+ * An operation, such as `"+a +b | -a !a"`. The steps before the bar have happened, and the list has followed them. A node
+ * joins with `+`, begins its shutdown or drain with `-`, leaves with `!`, and is switched off with `#`. The nodes `a` to `h`
+ * are hosts, `s` and `t` are scripts, and the others only call the sworm. `+v@w` starts `v` on the machine of `w`.
  */
-export const crashOneByOne = (rules: VoterRules, nodes: number): ReadonlyArray<string> => {
-  const world = { nodes, voters: nodes, changes: nodes, restarts: 0 }
-  const history: Array<string> = []
-  let state = firstOf(world)
-  while (state.nodes.length > 2) {
-    history.push(`${state.nodes[0]!.boot} crashes`)
-    state = { ...state, nodes: state.nodes.slice(1) }
-    const survivors = bootsOf(state.nodes)
-    if (!runs(rules, world, state.nodes)) return [...history, `${survivors} stop`]
-    const isUseful = ([, { nodes }]: Step<VoterState>): boolean =>
-      nodes.every(({ accepted = survivors }) => accepted === survivors)
-    // A proposal is made only if no other step is possible, so that it competes with none.
-    for (let steps; (steps = [...next(rules, state)].filter(isUseful)).length > 0;) {
-      state = (steps.find(([label]) => !label.includes("proposes")) ?? steps[0]!)[1]
-    }
-  }
-  return []
+export type Operation = string
+
+/**
+ * A node that is `"cut off"` still runs, and the others have yet to notice. It is then `"dead"` to them, and `"stopped"` once
+ * its lease has ended.
+ */
+type Phase = "staying" | "resigning" | "left" | "cut off" | "dead" | "stopped"
+
+interface SeatNode {
+  readonly section: SectionId
+  readonly machine: string
+  readonly phase: Phase
 }
+
+interface SeatState {
+  readonly nodes: ReadonlyArray<SeatNode>
+  readonly seats: Seats
+  readonly steps: ReadonlyArray<string>
+  /** A fault is `"excused"` if no choice of voters could have survived it. */
+  readonly fault: "none" | "survivable" | "excused"
+  readonly runsTwice?: string
+}
+
+const idOf = ({ section }: SeatNode): string => nodeOf(section)
+const isHost = (node: SeatNode): boolean => idOf(node) <= "h"
+const isScript = (node: SeatNode): boolean => "st".includes(idOf(node))
+const isLiving = ({ phase }: SeatNode): boolean => phase === "staying" || phase === "resigning"
+const isStayingHost = (node: SeatNode): boolean => isHost(node) && node.phase === "staying"
+const machinesOf = (nodes: ReadonlyArray<SeatNode>): number => new Set(nodes.map(({ machine }) => machine)).size
+
+const nodeAt = ({ nodes }: SeatState, section: SectionId): SeatNode => nodes.find((node) => node.section === section)!
+
+const withPhase = (state: SeatState, phase: Phase, changes: (node: SeatNode) => boolean): SeatState => ({
+  ...state,
+  nodes: state.nodes.map((node) => changes(node) ? { ...node, phase } : node)
+})
+
+const hasQuorum = (rules: SeatRules, state: SeatState): boolean => {
+  const seats = rules.prefersHosts ? state.seats : { ...state.seats, witnesses: [] }
+  const side = new Set(state.nodes.filter(isLiving).map(({ section }) => section))
+  const fateOf = (voter: SectionId): VoterFate => nodeAt(state, voter).phase === "left" ? "left" : "mayRun"
+  return seats.voters.every((voter) => fateOf(voter) === "left") || isQuorumOf(majority, seats, side) ||
+    isQuorumOfRest(majority, seats, side, fateOf)
+}
+
+const standingOf = (rules: SeatRules, node: SeatNode): Standing => {
+  const isResigning = rules.resignsEarly && node.phase === "resigning"
+  return {
+    isHost: isHost(node),
+    isResigning,
+    admitsWitnesses: true,
+    mayWitness: isResigning ? rules.keepsThirdVoter : rules.hasWitnesses,
+    isEstablished: !(rules.excludesScripts && isScript(node)),
+    machine: (rules.separatesMachines ? node.machine : idOf(node)).charCodeAt(0)
+  }
+}
+
+/** Returns the seats that the living nodes would choose next, unless they want no change or can't make it. */
+const changeOf = (rules: SeatRules, state: SeatState): Seats | undefined => {
+  const { nodes, seats } = state
+  const proposes = (node: SeatNode): boolean =>
+    isLiving(node) && (isHost(node) || (rules.witnessesPropose && seats.witnesses.includes(node.section)))
+  if (!nodes.some(proposes) || !hasQuorum(rules, state)) return undefined
+  const responds = (node: SeatNode): boolean => isLiving(node) || (node.phase === "cut off" && !rules.awaitsOtherVoters)
+  const awaitsSilence = (member: SectionId): boolean =>
+    seats.hosts.includes(member) && (rules.awaitsSilenceOfResigned || seats.voters.includes(member))
+  const wanted = nextSeats(seats, {
+    survives: majority,
+    standings: new Map(nodes.filter(responds).map((node) => [node.section, standingOf(rules, node)])),
+    isLost: (member) => {
+      const { phase } = nodeAt(state, member)
+      return phase === "left" || phase === "stopped" || (phase === "dead" && !awaitsSilence(member))
+    },
+    hasClaims: () => false
+  })
+  return keyOfSeats(wanted) === keyOfSeats(seats) ? undefined : wanted
+}
+
+/** Whether a shutdown or a drain still waits. */
+const isHeldUp = (rules: SeatRules, state: SeatState, { section }: SeatNode): boolean => {
+  const { nodes, seats } = state
+  if (!seats.voters.includes(section) || !hasQuorum(rules, state)) return false
+  if (!rules.awaitsWithoutHosts && !nodes.some(isStayingHost)) return false
+  const isInDoubt = (voter: SectionId): boolean =>
+    !["staying", "resigning", "left"].includes(nodeAt(state, voter).phase)
+  return (rules.awaitsOtherVoters && seats.voters.some(isInDoubt)) || changeOf(rules, state) !== undefined
+}
+
+/** Returns the state after the operator's next step, unless that step has to wait. */
+const operate = (rules: SeatRules, before: SeatState): SeatState | undefined => {
+  const [[verb, id, , machine = id] = "", ...steps] = before.steps
+  if (verb === undefined) return undefined
+  const state = { ...before, steps }
+  if (verb === "+") {
+    const joined: SeatNode = { section: sectionId(id!, state.nodes.length + 1), machine: machine!, phase: "staying" }
+    // A list ends with the last node that knows it.
+    return { ...state, nodes: [...state.nodes, joined], seats: state.nodes.some(isLiving) ? state.seats : NO_VOTERS }
+  }
+  const node = state.nodes.find((one) => idOf(one) === id)!
+  if (!isLiving(node)) return state
+  if (verb !== "-" && !isScript(node) && isHeldUp(rules, state, node)) return undefined
+  return withPhase(state, verb === "-" ? "resigning" : verb === "!" ? "left" : "stopped", (one) => one === node)
+}
+
+/** Whether the sworm has to survive the loss of these nodes. */
+const isSurvivable = (rules: SeatRules, state: SeatState, victims: ReadonlyArray<SeatNode>): boolean => {
+  const lasting = state.nodes.filter((node) => isLiving(node) && !isScript(node))
+  const voters = lasting.filter(({ section }) => state.seats.voters.includes(section))
+  if (machinesOf(voters) >= 3 || (!victims.some(isHost) && voters.some(isStayingHost))) return true
+  const staying = lasting.filter(({ phase }) => phase === "staying")
+  const couldHaveThree = machinesOf(staying) >= 2 && machinesOf(lasting) >= 3
+  const hasSuccessor = staying.length > 0 && victims.every(({ phase }) => phase === "resigning")
+  return changeOf(rules, state) === undefined && (couldHaveThree || hasSuccessor)
+}
+
+const describeSeats = ({ voters, witnesses }: Seats): string =>
+  voters.map((voter) => witnesses.includes(voter) ? `(${nodeOf(voter)})` : nodeOf(voter)).join("") || "nobody"
+
+/** Yields the steps that happen by themselves, sooner or later. */
+function* progress(rules: SeatRules, state: SeatState): Generator<Step<SeatState>> {
+  const seats = changeOf(rules, state)
+  if (seats !== undefined) {
+    const overtaken = state.seats.hosts.filter((host) => !seats.hosts.includes(host)).map((host) => nodeAt(state, host))
+    const running = overtaken.find(({ phase }) => phase !== "left" && phase !== "stopped")
+    yield [`${describeSeats(seats)} vote`, { ...state, seats, ...running && { runsTwice: idOf(running) } }]
+  }
+  for (const [from, to] of [["cut off", "dead"], ["dead", "stopped"]] as const) {
+    if (state.nodes.some(({ phase }) => phase === from)) yield [to, withPhase(state, to, ({ phase }) => phase === from)]
+  }
+  const operated = operate(rules, state)
+  if (operated !== undefined) yield [state.steps[0]!, operated]
+}
+
+function* next(rules: SeatRules, state: SeatState): Generator<Step<SeatState>> {
+  yield* progress(rules, state)
+  if (state.fault !== "none") return
+  for (const [machine, victims] of Map.groupBy(state.nodes.filter(isLiving), ({ machine }) => machine)) {
+    const fault = isSurvivable(rules, state, victims) ? "survivable" : "excused"
+    yield [`${machine} is cut off`, { ...withPhase(state, "cut off", (node) => victims.includes(node)), fault }]
+  }
+}
+
+const violation = (rules: SeatRules, state: SeatState): string | undefined => {
+  if (state.runsTwice !== undefined) return `the processes of ${state.runsTwice} fail over while it runs them`
+  if (state.fault === "excused" || !progress(rules, state).next().done) return undefined
+  if (state.steps.length > 0) return `${state.steps[0]} waits forever`
+  const runs = ({ section }: SeatNode): boolean => state.seats.hosts.includes(section) && hasQuorum(rules, state)
+  const stopped = state.nodes.filter((node) => isStayingHost(node) && !runs(node))
+  return stopped.length === 0 ? undefined : `${stopped.map(idOf).join("")} can't run`
+}
+
+const firstOf = (rules: SeatRules, operation: Operation): SeatState => {
+  const [done = [], steps = []] = operation.split("|").map((part) => part.split(" ").filter((step) => step !== ""))
+  let state: SeatState = { nodes: [], seats: NO_VOTERS, steps: done, fault: "none" }
+  for (let step; (step = progress(rules, state).next().value) !== undefined;) state = step[1]
+  return { ...state, steps }
+}
+
+/** Searches for a history after which a sworm stays stopped, or runs a process twice. */
+export const exploreOperation = (rules: SeatRules, operation: Operation): Exploration =>
+  shortestHistory({
+    first: firstOf(rules, operation),
+    next: (state) => next(rules, state),
+    violation: (state) => violation(rules, state),
+    keyOf: (state) => JSON.stringify(state)
+  })

@@ -5,7 +5,8 @@ import { TIMINGS } from "../../util/time/defaultTimings.ts"
 import { type EngineOptions, engineRules } from "../options.ts"
 
 /** The options of a strict backend (PostgreSQL or etcd). They omit the engine options that apply only to gossip. */
-export interface StoreOptions extends Omit<EngineOptions, "maxTombs" | "onReturn" | "stopWithin" | "settleTimeout"> {
+export interface StoreOptions
+  extends Omit<EngineOptions, "maxTombs" | "onReturn" | "stopWithin" | "witness" | "settleTimeout"> {
   /**
    * The prefix of all keys in the store. Clusters with different prefixes are independent. Must end with "/", and be
    * the same on all nodes. Default: `sworm/<cluster>/`.

@@ -1,6 +1,7 @@
 /** Decides which side of a network partition runs a sworm whose placement doesn't say so. */
 import type { Hosted, HostedType } from "../../model/hosted/hostedSworm.ts"
-import { keepMajority, type Placement } from "../../Placement.ts"
+import type { Placement } from "../../Placement.ts"
+import { majority } from "../../protocol/rules/majority.ts"
 
 const hasChosen = ({ keepsAllSides, quorum = 0, survives }: Placement): boolean =>
   keepsAllSides === true || quorum > 0 || survives !== undefined
@@ -19,5 +20,5 @@ const couldLoseChanges = ({ implementation, options: { snapshot } }: HostedType)
 export const withDefaultSplitPolicy = (hosted: Hosted): Hosted => {
   const { isExclusive = false, placement, types } = hosted
   if (hasChosen(placement) || !(isExclusive || types.values().some(couldLoseChanges))) return hosted
-  return { ...hosted, placement: { ...placement, survives: keepMajority().survives } }
+  return { ...hosted, placement: { ...placement, survives: majority } }
 }

@@ -1,7 +1,6 @@
 /**
- * Keeps the voters of each sworm on gossip equal to its hosts ("Voters" in partitions.md). A host proposes a change when a
- * node has begun or ceased to host the sworm, has certainly ended, or has been silent towards a quorum. Every member
- * retains the lists, so that they outlast the hosts.
+ * Keeps the voters of each sworm on gossip as `protocol/rules/nextSeats.ts` wants them ("Voters" in partitions.md). The hosts
+ * and the witnesses propose the changes. Every member retains the lists, so that they outlast the hosts.
  */
 import { Effect } from "effect"
 import type { Members } from "../../membership/backend.ts"
@@ -9,13 +8,15 @@ import { sectionOf } from "../../membership/memberViews.ts"
 import type { RollCall, RollCallReply, VoterReport } from "../../messaging/requests/messages/voters.ts"
 import type { Requests } from "../../messaging/requests/requests.ts"
 import { Method } from "../../messaging/requests/table.ts"
-import type { Hosted } from "../../model/hosted/hostedSworm.ts"
 import type { LocalProcesses } from "../../process/localProcesses.ts"
-import { bootOf, compareText, nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
+import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
+import { majority, type SplitRule } from "../../protocol/rules/majority.ts"
+import { bySeniority, nextSeats, type Standing } from "../../protocol/rules/nextSeats.ts"
 import {
   compareVersions,
-  isQuorumOf,
+  keyOfSeats,
   nextVersion,
+  type Seats,
   stampOf,
   supports,
   type VoterList,
@@ -24,7 +25,8 @@ import {
   withProposal
 } from "../../protocol/rules/voterLists.ts"
 import type { Directory } from "../directory/directory.ts"
-import { Electorate, type ElectorateParts } from "./electorate.ts"
+import { Electorate, type ElectorateParts, seatedIn } from "./electorate.ts"
+import type { StandingOf } from "./ownStanding.ts"
 
 export interface ElectionsParts extends Pick<ElectorateParts, "notEnded" | "nowMs" | "overlapMs" | "stopWithinMs"> {
   readonly members: Members
@@ -32,10 +34,14 @@ export interface ElectionsParts extends Pick<ElectorateParts, "notEnded" | "nowM
   readonly processes: Pick<LocalProcesses, "hosted">
   readonly requests: Requests
   readonly fork: (effect: Effect.Effect<unknown>) => void
+  readonly standingOf: StandingOf
   /** Whether a quorum of the sworm has confirmed the silence of a dead member. */
-  readonly isConfirmedSilent: (hosted: Hosted, member: SectionId) => boolean
+  readonly isConfirmedSilent: (sworm: string, member: SectionId) => boolean
   readonly onChanged: () => void
 }
+
+/** A vote of this node is `"kept"` if no other member can take it, and is `"passing"` until the other voters know its end. */
+export type OwnVote = "none" | "passing" | "kept"
 
 /** The progress of this node's attempts for one sworm. */
 interface Campaign {
@@ -44,8 +50,6 @@ interface Campaign {
   /** An attempt is `"outdated"` if something has happened during it that deserves another review. */
   attempt: "none" | "running" | "outdated"
 }
-
-const bySeniority = (a: SectionId, b: SectionId): number => bootOf(a) - bootOf(b) || compareText(a, b)
 
 export class Elections {
   readonly #parts: ElectionsParts
@@ -66,15 +70,23 @@ export class Elections {
     return this.#electorates.getOrInsertComputed(sworm, () =>
       new Electorate({
         ...this.#parts,
-        rule: () => this.#hosted(sworm)?.placement.survives,
+        rule: () => this.#ruleOf(sworm),
         isFounder: (member) => this.#isFounder(sworm, member)
       }))
   }
 
-  /** Returns a sworm that this node hosts with a placement that has voters. */
-  #hosted(sworm: string): Hosted | undefined {
-    const hosted = this.#parts.processes.hosted(sworm)
-    return hosted?.placement.survives === undefined ? undefined : hosted
+  /** Returns the rule of a sworm with voters that this node hosts. */
+  #ownRuleOf(sworm: string): SplitRule | undefined {
+    return this.#parts.processes.hosted(sworm)?.placement.survives
+  }
+
+  #ruleOf(sworm: string): SplitRule | undefined {
+    return this.#ownRuleOf(sworm) ?? (this.of(sworm).isWitness(this.#self) ? majority : undefined)
+  }
+
+  /** Returns the sworms in which this node votes without hosting them. */
+  witnessed(): ReadonlyArray<string> {
+    return [...this.#electorates.keys()].filter((sworm) => !this.#ownRuleOf(sworm) && this.#ruleOf(sworm))
   }
 
   get #self(): SectionId {
@@ -83,8 +95,11 @@ export class Elections {
 
   /** The voters of other sworms count too, so that the minority side of a network partition can't found a new sworm. */
   #isFounder(sworm: string, member: SectionId): boolean {
-    return member === this.#self || this.#parts.directory.offer(sworm, member) !== undefined ||
-      [...this.#electorates.values()].some(({ list }) => list.voters.includes(member))
+    const { directory, members } = this.#parts
+    const { hosts, outvoted } = this.of(sworm).list
+    if (outvoted.includes(member) && members.isGone(member)) return false
+    return member === this.#self || directory.offer(sworm, member) !== undefined || hosts.includes(member) ||
+      this.#electorates.values().some(({ voters }) => voters.includes(member))
   }
 
   /** Also counts the sworms that this node doesn't host. */
@@ -92,8 +107,17 @@ export class Elections {
     return this.#electorates.values().some((electorate) => electorate.hasVoterElsewhere(otherSide))
   }
 
-  votersOf(sworm: string): ReadonlyArray<SectionId> {
-    return this.#electorates.get(sworm)?.list.voters ?? []
+  /** Returns the agreed list of a sworm, if it has ever had one. This node knows it even if it is no host. */
+  listOf(sworm: string): VoterList | undefined {
+    const list = this.#electorates.get(sworm)?.list
+    return list?.version === 0 ? undefined : list
+  }
+
+  /** Whether the living members are a quorum of each sworm with hosts that this node witnesses. */
+  get isOnSideOfWitnessed(): boolean {
+    const living = new Set(this.#living())
+    return this.witnessed().map((sworm) => this.of(sworm))
+      .every((electorate) => electorate.list.hosts.length === 0 || electorate.isQuorum(living))
   }
 
   #merge(sworm: string, report: VoterReport): void {
@@ -104,36 +128,56 @@ export class Elections {
 
   // ---- roll calls
 
-  ask(sworms: ReadonlyArray<Hosted>): RollCall["sworms"] {
-    return sworms.map(({ id }) => ({ sworm: id, stamp: stampOf(this.of(id).list) }))
+  ask(sworms: ReadonlyArray<string>): RollCall["sworms"] {
+    return sworms.map((sworm) => ({ sworm, stamp: stampOf(this.of(sworm).list) }))
   }
 
-  respond(sworms: RollCall["sworms"]): RollCallReply["sworms"] {
+  respond({ stopWithinMs, sworms }: RollCall): RollCallReply["sworms"] {
     return sworms.map(({ stamp, sworm }) => {
       const report = this.of(sworm).report()
       const isNews = stampOf(report.list) !== stamp || report.list.proposal !== undefined || report.expired.length > 0
-      return { isHost: this.#hosted(sworm) !== undefined, report: isNews ? report : undefined }
+      return { standing: this.#parts.standingOf(sworm, stopWithinMs), report: isNews ? report : undefined }
     })
   }
 
   onResponse(asked: RollCall["sworms"], { responder, sworms }: RollCallReply, sentMs: number): void {
-    for (const [at, { sworm }] of asked.entries()) {
+    for (const [at, { stamp, sworm }] of asked.entries()) {
       if (sworms[at] === undefined) return
-      const [electorate, { isHost, report }] = [this.of(sworm), sworms[at]]
+      const [electorate, { report, standing }] = [this.of(sworm), sworms[at]]
       if (report !== undefined) electorate.merge(report)
-      electorate.recordAttendance(responder, { sentMs, isHost })
+      const responderStamp = report === undefined ? stamp : stampOf(report.list)
+      electorate.recordAttendance(responder, { sentMs, standing, stamp: responderStamp })
       if (report !== undefined && compareVersions(report.list, electorate.list) < 0) this.#tell(sworm, [responder])
       this.review(sworm)
     }
   }
 
+  // ---- the vote of this node
+
+  /** Returns what becomes of this node's vote in a sworm, while this node is resigning. */
+  ownVoteIn(sworm: string): OwnVote {
+    const electorate = this.of(sworm)
+    if (!electorate.voters.includes(this.#self)) return electorate.isKnownToVoters ? "none" : "passing"
+    const isSettled = !electorate.hasDoubt(this.#parts.nowMs() - this.#parts.stopWithinMs) && !this.#needsChange(sworm)
+    return isSettled ? "kept" : "passing"
+  }
+
+  /**
+   * Whether the members that stay could lose their majority if this node left now. Its vote is on the way to another member,
+   * or may be needed against a member that hasn't responded since `sinceMs`.
+   */
+  needsOwnVote(sworm: string, sinceMs: number): boolean {
+    const electorate = this.of(sworm)
+    if (!electorate.votesWithQuorum || this.#living().length === 1) return false
+    return electorate.hasDoubt(sinceMs) || !this.#wantedSeats(sworm).voters.includes(this.#self)
+  }
+
   // ---- changes of the voters
 
-  /** Proposes a change if the voters differ from the hosts, or completes a proposal that another node has abandoned. */
+  /** Proposes a change if other seats are wanted, or completes a proposal that another node has abandoned. */
   review(sworm: string): void {
     const { fork, members, nowMs, stopWithinMs } = this.#parts
-    const hosted = this.#hosted(sworm)
-    if (hosted === undefined || !members.self().synced) return
+    if (this.#ruleOf(sworm) === undefined || !members.self().synced) return
     const electorate = this.of(sworm)
     const campaign = this.#campaigns.getOrInsertComputed(
       electorate,
@@ -141,16 +185,14 @@ export class Elections {
     )
     if (campaign.attempt !== "none") return void (campaign.attempt = "outdated")
     const { list } = electorate
-    const wanted = this.#wantedVoters(hosted)
-    const isNeeded = list.proposal !== undefined || (wanted.length > 0 && wanted.join(" ") !== list.voters.join(" "))
-    if (!isNeeded || !electorate.mayChoose(new Set(this.#living()))) return void (campaign.need = undefined)
+    if (!this.#needsChange(sworm) || !this.#mayPropose(electorate)) return void (campaign.need = undefined)
     if (campaign.need?.list !== list) campaign.need = { list, sinceMs: nowMs() }
-    // Each host leaves the change to its seniors for a while, and lets a running attempt finish. Competing attempts could
+    // Each node leaves the change to its seniors for a while, and lets a running attempt finish. Competing attempts could
     // otherwise interrupt each other forever.
     const hasRival = this.#living().some((member) => member !== this.#self && member === list.promised?.proposer)
-    if (nowMs() - campaign.need.sinceMs < (this.#rank(electorate) + Number(hasRival)) * stopWithinMs / 4) return
+    if (nowMs() - campaign.need.sinceMs < (this.#rank(sworm) + Number(hasRival)) * stopWithinMs / 4) return
     campaign.attempt = "running"
-    fork(Effect.map(this.#attempt(hosted), (isChosen) => {
+    fork(Effect.map(this.#attempt(sworm), (isChosen) => {
       const isOutdated = campaign.attempt === "outdated"
       campaign.attempt = "none"
       if (isChosen) this.#parts.onChanged()
@@ -158,75 +200,95 @@ export class Elections {
     }))
   }
 
+  #needsChange(sworm: string): boolean {
+    const { list } = this.of(sworm)
+    if (list.proposal !== undefined) return true
+    return this.#ruleOf(sworm) !== undefined && keyOfSeats(this.#wantedSeats(sworm)) !== keyOfSeats(list)
+  }
+
+  /** A founder first hears from all members, so that even the first list has its witnesses. */
+  #mayPropose(electorate: Electorate): boolean {
+    const living = this.#living()
+    const hasVoters = electorate.list.voters.some((voter) => electorate.fateOf(voter) === "mayRun")
+    return electorate.mayChoose(new Set(living)) &&
+      (hasVoters || living.every((member) => member === this.#self || electorate.attendanceOf(member) !== undefined))
+  }
+
   #living(): ReadonlyArray<SectionId> {
     return this.#parts.notEnded().filter(({ status }) => status !== "dead").map(sectionOf)
   }
 
-  #wantedVoters(hosted: Hosted): VoterSet {
-    const { isConfirmedSilent, members } = this.#parts
-    const electorate = this.of(hosted.id)
-    const isHost = (member: SectionId): boolean | undefined =>
-      member === this.#self || electorate.attendanceOf(member)?.isHost
-    const staying = electorate.list.voters.filter((voter) =>
-      electorate.fateOf(voter) === "mayRun" && isHost(voter) !== false &&
-      !(members.isGone(voter) && isConfirmedSilent(hosted, voter))
-    )
-    const joining = members.view().active.map(sectionOf)
-      .filter((member) => isHost(member) === true && electorate.fateOf(member) === "mayRun")
-    // A new host needs several seconds before it can confirm a silence. Beside a silent voter, it therefore gets a vote only if
-    // the responsive voters remain a quorum. Otherwise the dead boots of one crash loop could outvote all healthy hosts.
-    const responsive = new Set(staying.filter((voter) => !electorate.isSilent(voter)))
-    const wanted = new Set(staying)
-    for (const host of joining) {
-      const isHarmless = responsive.size === staying.length ||
-        isQuorumOf(hosted.placement.survives!, [...new Set([...wanted, host])].sort(bySeniority), responsive)
-      if (isHarmless) wanted.add(host)
+  #standingOf(sworm: string, member: SectionId): Standing | undefined {
+    const { standingOf, stopWithinMs } = this.#parts
+    return member === this.#self ? standingOf(sworm, stopWithinMs) : this.of(sworm).attendanceOf(member)?.standing
+  }
+
+  #wantedSeats(sworm: string): Seats {
+    const { directory, isConfirmedSilent, members } = this.#parts
+    const electorate = this.of(sworm)
+    const mayRun = (member: SectionId): boolean => electorate.fateOf(member) === "mayRun"
+    const standings = new Map<SectionId, Standing>()
+    for (const member of [...seatedIn(electorate.list), ...members.view().active.map(sectionOf)]) {
+      const standing = this.#standingOf(sworm, member)
+      if (standing !== undefined && mayRun(member) && !electorate.isSilent(member)) standings.set(member, standing)
     }
-    return [...wanted].sort(bySeniority)
+    return nextSeats(electorate.list, {
+      survives: this.#ruleOf(sworm)!,
+      standings,
+      isLost: (member) =>
+        !mayRun(member) ||
+        (members.isGone(member) && (!electorate.list.hosts.includes(member) || isConfirmedSilent(sworm, member))),
+      hasClaims: (member) => mayRun(member) && directory.offer(sworm, member) !== undefined
+    })
   }
 
   /**
-   * Returns the number of living hosts that come before this node. A host without a vote never goes before a living
+   * Returns the number of living proposers that come before this node. A host without a vote never goes before a living
    * voter, since it may still reject the voters' contact requests, and would then take their quorum away by joining.
    */
-  #rank(electorate: Electorate): number {
-    const { voters } = electorate.list
-    const isHost = (member: SectionId): boolean =>
-      member === this.#self || (electorate.attendanceOf(member)?.isHost ?? voters.includes(member))
-    const hosts = this.#living().filter(isHost).sort(bySeniority)
-    const votingHosts = hosts.filter((host) => voters.includes(host))
-    const rank = (votingHosts.length > 0 ? votingHosts : hosts).indexOf(this.#self)
+  #rank(sworm: string): number {
+    const electorate = this.of(sworm)
+    const { hosts, voters } = electorate.list
+    const isHost = (member: SectionId): boolean => this.#standingOf(sworm, member)?.isHost ?? hosts.includes(member)
+    const living = this.#living().toSorted(bySeniority)
+    const proposers = [...new Set([...living.filter(isHost), ...living.filter((one) => electorate.isWitness(one))])]
+    const votingProposers = proposers.filter((proposer) => voters.includes(proposer))
+    const rank = (votingProposers.length > 0 ? votingProposers : proposers).indexOf(this.#self)
     return rank < 0 ? Infinity : rank
   }
 
   /** Runs both phases of Paxos, and returns whether they have chosen the next version. A lone voter never waits. */
-  readonly #attempt = Effect.fnUntraced({ self: this }, function* (this: Elections, hosted: Hosted) {
-    const electorate = this.of(hosted.id)
+  readonly #attempt = Effect.fnUntraced({ self: this }, function* (this: Elections, sworm: string) {
+    const electorate = this.of(sworm)
+    const [wanted, living] = [this.#wantedSeats(sworm), this.#living()]
+    // A living member gives up its vote only once all other voters have responded again. One of them may have just crashed.
+    const resigns = (voter: SectionId): boolean => living.includes(voter) && !wanted.voters.includes(voter)
+    const awaited = electorate.list.proposal === undefined && electorate.list.voters.some(resigns) ? wanted.voters : []
     const prepared = withNewBallot(electorate.list, this.#self)
     electorate.advance(prepared)
-    if (!(yield* this.#gatherSupport(hosted.id)) || !supports(electorate.list, prepared)) return false
-    const proposed = withProposal(electorate.list, this.#wantedVoters(hosted))
+    if (!(yield* this.#gatherSupport(sworm, awaited)) || !supports(electorate.list, prepared)) return false
+    const proposed = withProposal(electorate.list, wanted)
     electorate.advance(proposed)
-    if (!(yield* this.#gatherSupport(hosted.id)) || compareVersions(electorate.list, proposed) !== 0) return false
+    if (!(yield* this.#gatherSupport(sworm, [])) || compareVersions(electorate.list, proposed) !== 0) return false
     electorate.advance(nextVersion(proposed))
-    this.#tell(hosted.id, this.#living())
+    this.#tell(sworm, this.#living())
     return true
   })
 
-  /** Sends this node's list to all members, and returns whether a quorum supports the list's ballot. */
-  #gatherSupport(sworm: string): Effect.Effect<boolean> {
+  /** Sends this node's list to all members, and returns whether a quorum and the `awaited` members support its ballot. */
+  #gatherSupport(sworm: string, awaited: VoterSet): Effect.Effect<boolean> {
     const electorate = this.of(sworm)
     const [sent, supporters] = [electorate.report(), new Set([this.#self])]
-    const hasQuorum = (): boolean => electorate.mayChoose(supporters)
-    if (hasQuorum()) return Effect.succeed(true)
+    const hasSupport = (): boolean => electorate.mayChoose(supporters) && awaited.every((one) => supporters.has(one))
+    if (hasSupport()) return Effect.succeed(true)
     const ask = (member: SectionId): Effect.Effect<void, "decided"> =>
       Effect.flatMap(this.#exchange(sworm, member, sent), (reply) => {
         if (reply !== undefined && supports(reply.list, sent.list)) supporters.add(member)
-        return hasQuorum() || !supports(electorate.list, sent.list) ? Effect.fail("decided") : Effect.void
+        return hasSupport() || !supports(electorate.list, sent.list) ? Effect.fail("decided") : Effect.void
       })
     const others = this.#living().filter((member) => member !== this.#self)
     // The failure "decided" interrupts the requests to the slower members.
-    return Effect.map(Effect.ignore(Effect.forEach(others, ask, { concurrency: "unbounded" })), hasQuorum)
+    return Effect.map(Effect.ignore(Effect.forEach(others, ask, { concurrency: "unbounded" })), hasSupport)
   }
 
   #tell(sworm: string, members: ReadonlyArray<SectionId>): void {

@@ -6,15 +6,19 @@ import type { Members } from "../../membership/backend.ts"
 import { sectionOf } from "../../membership/memberViews.ts"
 import type { VoterReport } from "../../messaging/requests/messages/voters.ts"
 import { bootOf, nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
+import type { SplitRule } from "../../protocol/rules/majority.ts"
 import type { MemberRecord } from "../../protocol/rules/members.ts"
+import type { Standing } from "../../protocol/rules/nextSeats.ts"
 import {
   compareVersions,
   isQuorumOf,
   isQuorumOfRest,
   mergeLists,
   NO_VOTERS,
+  type Seats,
+  seatsOf,
   setsInForce,
-  type SplitRule,
+  stampOf,
   type VoterFate,
   type VoterList,
   type VoterSet
@@ -24,7 +28,7 @@ export interface ElectorateParts {
   readonly members: Pick<Members, "isGone" | "member" | "self">
   /** Returns the members that have not certainly ended, including dead ones. */
   readonly notEnded: () => ReadonlyArray<MemberRecord>
-  /** Returns the sworm's rule, or `undefined` if this node only retains the list for the hosts. */
+  /** Returns the sworm's rule, or `undefined` if this node neither hosts nor witnesses the sworm. */
   readonly rule: () => SplitRule | undefined
   /** Whether a member has a say in the first voters of the sworm, although it has no vote yet. */
   readonly isFounder: (member: SectionId) => boolean
@@ -37,14 +41,24 @@ export interface ElectorateParts {
 /** A member's latest response to a roll call. */
 export interface Attendance {
   readonly sentMs: number
-  readonly isHost: boolean
+  readonly standing: Standing
+  /** The `stampOf` the list that the member had. */
+  readonly stamp: number
 }
+
+interface FormerSeats {
+  readonly seats: Seats
+  readonly untilMs: number
+}
+
+/** Returns the members that have a vote, or may run processes. */
+export const seatedIn = ({ hosts, voters }: Seats): VoterSet => [...new Set([...voters, ...hosts])]
 
 export class Electorate {
   readonly #parts: ElectorateParts
   #list: VoterList = NO_VOTERS
-  #former: ReadonlyArray<{ readonly voters: VoterSet; readonly untilMs: number }> = []
-  /** The voters that other nodes have reported as expired. */
+  #former: ReadonlyArray<FormerSeats> = []
+  /** The members with a seat that other nodes have reported as expired. */
   #expired: ReadonlySet<SectionId> = new Set()
   readonly #attendance = new Map<SectionId, Attendance>()
   /**
@@ -61,6 +75,16 @@ export class Electorate {
     return this.#list
   }
 
+  /** Returns the members that have a vote, or are proposed for one. */
+  get voters(): VoterSet {
+    return [...new Set(setsInForce(this.#list).flatMap(({ voters }) => voters))]
+  }
+
+  /** Whether a member is a witness, or is proposed as one. */
+  isWitness(member: SectionId): boolean {
+    return setsInForce(this.#list).some(({ witnesses }) => witnesses.includes(member))
+  }
+
   // ---- what the nodes tell each other
 
   report(): VoterReport {
@@ -68,11 +92,11 @@ export class Electorate {
     const isExpired = (voter: SectionId): boolean => !members.member(nodeOf(voter)) && this.fateOf(voter) !== "mayRun"
     return {
       list: this.#list,
-      former: this.#currentFormer().map(({ untilMs, voters }) => ({
-        voters,
+      former: this.#currentFormer().map(({ seats, untilMs }) => ({
+        ...seats,
         forMs: Math.max(0, Math.ceil(untilMs - nowMs()))
       })),
-      expired: this.#list.voters.filter(isExpired)
+      expired: seatedIn(this.#list).filter(isExpired)
     }
   }
 
@@ -81,9 +105,9 @@ export class Electorate {
     const before = this.#list
     this.advance(list)
     if (compareVersions(this.#list, before) !== 0) {
-      this.#former = former.map(({ forMs, voters }) => ({ voters, untilMs: this.#parts.nowMs() + forMs }))
+      this.#former = former.map(({ forMs, ...seats }) => ({ seats, untilMs: this.#parts.nowMs() + forMs }))
     }
-    this.#expired = new Set(this.#list.voters.filter((voter) => this.#expired.has(voter) || expired.includes(voter)))
+    this.#expired = new Set(seatedIn(this.#list).filter((one) => this.#expired.has(one) || expired.includes(one)))
     return this.#list !== before
   }
 
@@ -95,10 +119,10 @@ export class Electorate {
     this.#list = after
     if (after.version === before.version || before.voters.length === 0) return
     const { nowMs, overlapMs } = this.#parts
-    this.#former = [...this.#currentFormer(), { voters: before.voters, untilMs: nowMs() + overlapMs }]
+    this.#former = [...this.#currentFormer(), { seats: seatsOf(before), untilMs: nowMs() + overlapMs }]
   }
 
-  #currentFormer(): ReadonlyArray<{ readonly voters: VoterSet; readonly untilMs: number }> {
+  #currentFormer(): ReadonlyArray<FormerSeats> {
     return this.#former.filter(({ untilMs }) => untilMs > this.#parts.nowMs())
   }
 
@@ -134,8 +158,8 @@ export class Electorate {
   }
 
   /** Returns the nodes whose absence counts against a side. If none of the voters is left, these are the founders. */
-  counted(voters: VoterSet = setsInForce(this.#list).flat()): VoterSet {
-    const running = [...new Set(voters)].filter((voter) => this.fateOf(voter) === "mayRun")
+  counted(voters: VoterSet = this.voters): VoterSet {
+    const running = voters.filter((voter) => this.fateOf(voter) === "mayRun")
     return running.length > 0 ? running : this.#parts.notEnded().map(sectionOf).filter(this.#parts.isFounder)
   }
 
@@ -144,7 +168,7 @@ export class Electorate {
    * vote within seconds, so the sworm may then be running on the other side of a partition.
    */
   hasVoterElsewhere(otherSide: ReadonlySet<string>): boolean {
-    return setsInForce(this.#list).flat().some((voter) => {
+    return this.voters.some((voter) => {
       const [id, fate] = [nodeOf(voter), this.fateOf(voter)]
       return fate !== "left" && otherSide.has(id) ||
         fate === "mayRun" && this.#parts.members.member(id)?.status === "dead"
@@ -156,61 +180,77 @@ export class Electorate {
     return members.isGone(voter) || members.member(nodeOf(voter))?.status === "suspect"
   }
 
-  /**
-   * Whether another voter may have crashed, and this node's side could take its vote away. Such a voter is silent, or hasn't
-   * responded yet to a roll call of `sinceMs`. The others may be leaving too, so their votes don't replace this node's.
-   */
-  isNeededToOutvote(sinceMs: number): boolean {
+  /** Whether a witness is dead but may still run, and so may have helped another host to a quorum. */
+  get hasDeadWitness(): boolean {
+    const isDead = (voter: SectionId): boolean => this.#parts.members.isGone(voter) && this.fateOf(voter) === "mayRun"
+    return setsInForce(this.#list).some(({ witnesses }) => witnesses.some(isDead))
+  }
+
+  /** Whether this node votes, and forms a quorum with the other voters that aren't silent. */
+  get votesWithQuorum(): boolean {
     const { members, rule } = this.#parts
     const [self, survives] = [sectionOf(members.self()), rule()]
-    const isAwaited = (voter: SectionId): boolean => (this.#attendance.get(voter)?.sentMs ?? -Infinity) < sinceMs
-    const isInDoubt = (voter: SectionId): boolean => voter !== self && (this.isSilent(voter) || isAwaited(voter))
-    return survives !== undefined && setsInForce(this.#list).some((voters) => {
+    return survives !== undefined && setsInForce(this.#list).some(({ voters, witnesses }) => {
       const running = voters.filter((voter) => this.fateOf(voter) === "mayRun")
       const side = new Set(running.filter((voter) => voter === self || !this.isSilent(voter)))
-      return side.has(self) && running.some(isInDoubt) && isQuorumOf(survives, running, side)
+      return side.has(self) && isQuorumOf(survives, { voters: running, witnesses }, side)
     })
+  }
+
+  /** Whether another member with a seat may have crashed. It is silent, or hasn't responded to a roll call of `sinceMs`. */
+  hasDoubt(sinceMs: number): boolean {
+    const self = sectionOf(this.#parts.members.self())
+    const isAwaited = (member: SectionId): boolean => (this.#attendance.get(member)?.sentMs ?? -Infinity) < sinceMs
+    return setsInForce(this.#list).flatMap(seatedIn).some((member) =>
+      member !== self && this.fateOf(member) === "mayRun" && (this.isSilent(member) || isAwaited(member))
+    )
+  }
+
+  /** Whether each voter that isn't silent has said that it has this version of the list. */
+  get isKnownToVoters(): boolean {
+    const stamp = stampOf(this.#list)
+    return this.#list.voters.every((voter) => this.isSilent(voter) || this.attendanceOf(voter)?.stamp === stamp)
   }
 
   /** Whether a side may choose the next voters. */
   mayChoose(side: ReadonlySet<SectionId>): boolean {
-    return this.#wins(this.#list.voters, side)
+    return this.#wins(this.#list, side)
   }
 
   /** Whether a side is a quorum, whether or not a proposed change has been chosen. */
   isQuorum(side: ReadonlySet<SectionId>): boolean {
-    return setsInForce(this.#list).every((voters) => this.#wins(voters, side))
+    return setsInForce(this.#list).every((seats) => this.#wins(seats, side))
   }
 
-  #wins(voters: VoterSet, side: ReadonlySet<SectionId>): boolean {
+  #wins(seats: Seats, side: ReadonlySet<SectionId>): boolean {
     const { notEnded, rule } = this.#parts
     const survives = rule()
     if (survives === undefined) return false
-    if (isQuorumOf(survives, voters, side)) return true
+    if (isQuorumOf(survives, seats, side)) return true
     if (!notEnded().every((member) => member.status === "dead" || side.has(sectionOf(member)))) return false
-    return voters.some((voter) => this.fateOf(voter) === "mayRun")
-      ? isQuorumOfRest(survives, voters, side, this.fateOf)
-      : isQuorumOf(survives, this.counted(voters), side)
+    return seats.voters.some((voter) => this.fateOf(voter) === "mayRun")
+      ? isQuorumOfRest(survives, seats, side, this.fateOf)
+      : isQuorumOf(survives, { voters: this.counted(seats.voters), witnesses: seats.witnesses }, side)
   }
 
-  /** Returns all sets under which some node may be running processes. */
-  #setsInUse(): ReadonlyArray<VoterSet> {
-    const sets = [...setsInForce(this.#list), ...this.#currentFormer().map(({ voters }) => voters)]
-    return sets.filter((voters) => voters.length > 0)
+  /** Returns all seats under which some node may be running processes. */
+  #setsInUse(): ReadonlyArray<Seats> {
+    const sets = [...setsInForce(this.#list), ...this.#currentFormer().map(({ seats }) => seats)]
+    return sets.filter(({ hosts }) => hosts.length > 0)
   }
 
-  /** Whether a member may be running processes. Only a voter runs any, so the death of another member causes no wait. */
+  /** Whether a member may be running processes. Only a listed host runs any, so the death of another member causes no wait. */
   mayRunProcesses(member: SectionId): boolean {
-    return this.#setsInUse().some((voters) => voters.includes(member))
+    return this.#setsInUse().some(({ hosts }) => hosts.includes(member))
   }
 
   /** Whether these members share a voter with every quorum on which another node may still rely. */
   meetsEveryQuorum(side: ReadonlySet<SectionId>): boolean {
     const survives = this.#parts.rule()
-    return survives !== undefined && this.#setsInUse().every((voters) => isQuorumOf(survives, voters, side))
+    return survives !== undefined && this.#setsInUse().every((seats) => isQuorumOf(survives, seats, side))
   }
 
-  /** Whether this node is a voter, and has had contact with a quorum within the last `stopWithin`. */
+  /** Whether this node is a listed host, and has had contact with a quorum within the last `stopWithin`. */
   holds(): boolean {
     const { nowMs, stopWithinMs } = this.#parts
     if (this.#leaseUntilMs - nowMs() < stopWithinMs / 2) this.#renewLease()
@@ -220,7 +260,7 @@ export class Electorate {
   #renewLease(): void {
     const { members, nowMs, rule, stopWithinMs } = this.#parts
     const self = sectionOf(members.self())
-    if (rule() === undefined || !setsInForce(this.#list).every((voters) => voters.includes(self))) return
+    if (rule() === undefined || !setsInForce(this.#list).every(({ hosts }) => hosts.includes(self))) return
     const latestFirst = [...this.#attendance].sort(([, a], [, b]) => b.sentMs - a.sentMs)
     const side = new Set<SectionId>()
     for (const [member, { sentMs }] of [[self, { sentMs: nowMs() }] as const, ...latestFirst]) {

@@ -1,14 +1,29 @@
 /**
- * The rules by which the hosts of a sworm on gossip agree on who has a vote in its majority ("Voters" in partitions.md).
+ * The rules by which the members on gossip agree on who has a vote in a sworm's majority ("Voters" in partitions.md).
  *
  * Each version of the list is chosen by a quorum of the previous version, in one instance of Paxos (Lamport, 1998). A
  * node's whole part in that is a `VoterList`, and each message is a list that the receiver merges into its own.
  */
 import { hash32 } from "./hash.ts"
 import { bootOf, compareText, nodeOf, type SectionId } from "./ids.ts"
+import type { SplitRule } from "./majority.ts"
 
 /** A vote belongs to one boot, because a restarted node has forgotten what it has accepted. */
 export type VoterSet = ReadonlyArray<SectionId>
+
+/** The part that each member has in a sworm. `nextSeats.ts` decides it. */
+export interface Seats {
+  readonly voters: VoterSet
+  /** The voters that merely make up the number. They never win a tie against a host. */
+  readonly witnesses: VoterSet
+  /**
+   * The members that may run processes, with or without a vote.
+   * Invariant: there are hosts only if there are voters.
+   */
+  readonly hosts: VoterSet
+  /** The dead hosts that have lost their seats, and still have claims. They count against no founders. */
+  readonly outvoted: VoterSet
+}
 
 /** Orders the attempts to choose the next version. */
 export interface Ballot {
@@ -16,14 +31,12 @@ export interface Ballot {
   readonly proposer: SectionId
 }
 
-export interface Proposal {
+export interface Proposal extends Seats {
   readonly ballot: Ballot
-  readonly voters: VoterSet
 }
 
-export interface VoterList {
+export interface VoterList extends Seats {
   readonly version: number
-  readonly voters: VoterSet
   /** The highest ballot that the node has seen for the next version. The node supports no lower one. */
   readonly promised?: Ballot | undefined
   /**
@@ -33,17 +46,28 @@ export interface VoterList {
   readonly proposal?: Proposal | undefined
 }
 
-export const NO_VOTERS: VoterList = { version: 0, voters: [] }
+export const NO_VOTERS: VoterList = { version: 0, voters: [], witnesses: [], hosts: [], outvoted: [] }
+
+export const seatsOf = ({ hosts, outvoted, voters, witnesses }: Seats): Seats => ({
+  voters,
+  witnesses,
+  hosts,
+  outvoted
+})
+
+/** Returns a text that is equal for equal seats. A change of the outvoted hosts alone deserves no election. */
+export const keyOfSeats = ({ hosts, voters, witnesses }: Seats): string =>
+  `${voters.join(" ")};${witnesses.join(" ")};${hosts.join(" ")}`
 
 const compareBallots = (a: Ballot | undefined, b: Ballot | undefined): number =>
   (a?.round ?? 0) - (b?.round ?? 0) || compareText(a?.proposer ?? "", b?.proposer ?? "")
 
 /** Two lists have one version but different voters only if two clusters have met. All nodes then keep the same one. */
 export const compareVersions = (a: VoterList, b: VoterList): number =>
-  a.version - b.version || compareText(b.voters.join(" "), a.voters.join(" "))
+  a.version - b.version || compareText(keyOfSeats(b), keyOfSeats(a))
 
 /** A hash by which two nodes notice that their versions differ. */
-export const stampOf = ({ version, voters }: VoterList): number => hash32(`${version} ${voters.join(" ")}`)
+export const stampOf = (list: VoterList): number => hash32(`${list.version} ${keyOfSeats(list)}`)
 
 /** Returns what a node knows after it has received a list. The result is `own` itself if that is nothing new. */
 export const mergeLists = (own: VoterList, received: VoterList): VoterList => {
@@ -61,15 +85,15 @@ export const withNewBallot = (list: VoterList, proposer: SectionId): VoterList =
 })
 
 /** Continues an attempt after a quorum of promises. An earlier proposal takes precedence, since it may have been chosen. */
-export const withProposal = (list: VoterList, wanted: VoterSet): VoterList => ({
+export const withProposal = (list: VoterList, wanted: Seats): VoterList => ({
   ...list,
-  proposal: { ballot: list.promised!, voters: list.proposal?.voters ?? wanted }
+  proposal: { ...seatsOf(list.proposal ?? wanted), ballot: list.promised! }
 })
 
 /** Ends an attempt after a quorum has accepted its proposal. */
 export const nextVersion = ({ proposal, version }: VoterList): VoterList => ({
-  version: version + 1,
-  voters: proposal!.voters
+  ...seatsOf(proposal!),
+  version: version + 1
 })
 
 /** Whether a node that has merged the list `sent`, and then has the list `own`, supports that step of the attempt. */
@@ -77,8 +101,8 @@ export const supports = (own: VoterList, sent: VoterList): boolean =>
   compareVersions(own, sent) === 0 && compareBallots(own.promised, sent.promised) === 0
 
 /** Returns the sets of which a side needs a quorum. One vote at a time is no substitute, since half can win a tie. */
-export const setsInForce = ({ proposal, voters }: VoterList): ReadonlyArray<VoterSet> =>
-  proposal === undefined ? [voters] : [voters, proposal.voters]
+export const setsInForce = (list: VoterList): ReadonlyArray<Seats> =>
+  list.proposal === undefined ? [list] : [list, list.proposal]
 
 /**
  * The fate of a voter. A voter has `"left"` if it has said so. It has `"crashed"` if it has certainly ended in any other
@@ -86,16 +110,15 @@ export const setsInForce = ({ proposal, voters }: VoterList): ReadonlyArray<Vote
  */
 export type VoterFate = "mayRun" | "left" | "crashed"
 
-/** A placement's `survives`. */
-export type SplitRule = (
-  side: ReadonlySet<string>,
-  all: ReadonlyArray<{ readonly id: string; readonly boot: number }>
-) => boolean
-
-/** Whether a side is a quorum if all of these voters count. */
-export const isQuorumOf = (survives: SplitRule, voters: VoterSet, side: ReadonlySet<SectionId>): boolean => {
+/** Whether a side is a quorum if all of these voters count. A witness counts as younger than any host. */
+export const isQuorumOf = (
+  survives: SplitRule,
+  { voters, witnesses }: Pick<Seats, "voters" | "witnesses">,
+  side: ReadonlySet<SectionId>
+): boolean => {
   const ids = new Set(voters.filter((voter) => side.has(voter)).map(nodeOf))
-  return ids.size > 0 && survives(ids, voters.map((voter) => ({ id: nodeOf(voter), boot: bootOf(voter) })))
+  const seniorityOf = (voter: SectionId): number => witnesses.includes(voter) ? Number.MAX_SAFE_INTEGER : bootOf(voter)
+  return ids.size > 0 && survives(ids, voters.map((voter) => ({ id: nodeOf(voter), boot: seniorityOf(voter) })))
 }
 
 /**
@@ -105,11 +128,12 @@ export const isQuorumOf = (survives: SplitRule, voters: VoterSet, side: Readonly
  */
 export const isQuorumOfRest = (
   survives: SplitRule,
-  voters: VoterSet,
+  { voters, witnesses }: Seats,
   side: ReadonlySet<SectionId>,
   fateOf: (voter: SectionId) => VoterFate
 ): boolean => {
   const remaining = voters.filter((voter) => fateOf(voter) !== "left")
   const running = remaining.filter((voter) => fateOf(voter) === "mayRun")
-  return isQuorumOf(survives, running.every((voter) => side.has(voter)) ? running : remaining, side)
+  const counted = running.every((voter) => side.has(voter)) ? running : remaining
+  return isQuorumOf(survives, { voters: counted, witnesses }, side)
 }

@@ -44,7 +44,7 @@ describe("a drain", () => {
       ).length
     })
     const { tookMs, ...last } = await drain().ended()
-    expect(last).toEqual({ node: "a", moved: 35, left: 0, failed: 0, stays: [], isFinal: true })
+    expect(last).toEqual({ node: "a", moved: 35, left: 0, failed: 0, stays: [], duties: [], isFinal: true })
     expect([offerCount, tookMs < 50]).toEqual([2, true])
     expect([cluster.running("a"), await states(names)]).toEqual([[], names.map(() => 1)])
   })
@@ -76,7 +76,15 @@ describe("a drain", () => {
     await work("busy@a", 2000)
     const first = drain(1000)
     await cluster.pass(500)
-    expect(first.reports.at(-1)).toEqual({ node: "a", moved: 1, left: 1, failed: 0, stays: [], isFinal: false })
+    expect(first.reports.at(-1)).toEqual({
+      node: "a",
+      moved: 1,
+      left: 1,
+      failed: 0,
+      stays: [],
+      duties: [],
+      isFinal: false
+    })
     expect(await drain().ended()).toMatchObject({
       moved: 1,
       failed: 0,

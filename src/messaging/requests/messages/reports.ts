@@ -33,6 +33,7 @@ export const drainProgress = fields({
   left: count,
   failed: count,
   stays: list(fields({ ...nameFields, detail: text })),
+  duties: list(fields({ sworm: text, kind: oneOf("vote", "replicas"), isPassing: flag, detail: text })),
   isFinal: flag
 })
 

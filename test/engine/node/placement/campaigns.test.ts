@@ -2,20 +2,19 @@
 import { Effect } from "effect"
 import { describe, expect, it } from "vitest"
 import { Placement } from "@sworm/sworm"
-import type { VoterReport } from "../../../../src/messaging/requests/messages/voters.ts"
+import type { RollCallReply, VoterReport } from "../../../../src/messaging/requests/messages/voters.ts"
 import { NoResponse } from "../../../../src/messaging/requests/requests.ts"
 import type { Hosted } from "../../../../src/model/hosted/hostedSworm.ts"
 import { Elections } from "../../../../src/node/placement/elections.ts"
 import { nodeOf, type SectionId } from "../../../../src/protocol/rules/ids.ts"
 import { mergeLists, NO_VOTERS, type VoterList } from "../../../../src/protocol/rules/voterLists.ts"
 import { stub } from "../../../support/stubs.ts"
-import { alive, rosterOf, sectionsOf, type Statuses } from "./roster.ts"
+import { alive, rosterOf, seatsOf, sectionsOf, standingOf, type Statuses } from "./roster.ts"
 
 const STOP_WITHIN_MS = 4000
 const TURN_MS = STOP_WITHIN_MS / 4
 
 const SHOP = stub<Hosted>({ id: "shop", placement: Placement.keepMajority() })
-const CACHE = stub<Hosted>({ id: "cache", placement: Placement.keepAll() })
 
 interface Request {
   readonly sworm: string
@@ -39,15 +38,15 @@ interface Scene {
   readonly silent?: string
 }
 
-const listOf = (version: number, voters: string): VoterList => ({ version, voters: sectionsOf(voters) })
+const listOf = (version: number, voters: string): VoterList => ({ version, ...seatsOf(voters) })
 const reportOf = (list: VoterList): VoterReport => ({ list, former: [], expired: [] })
 const ballotOf = (round: number, id: string) => ({ round, proposer: `1/${id}` })
 const proposalOf = (round: number, id: string, voters: string) => ({
   promised: ballotOf(round, id),
-  proposal: { ballot: ballotOf(round, id), voters: sectionsOf(voters) }
+  proposal: { ballot: ballotOf(round, id), ...seatsOf(voters) }
 })
 
-/** Returns a host of `SHOP` and `CACHE`. Each of its requests stays open until the test responds to it. */
+/** Returns a host of `SHOP`. Each of its requests stays open until the test responds to it. */
 const hostOf = ({ callers = "", hosts = "", offers = "", self = "a", silent = "", ...scene }: Scene) => {
   const state = { nowMs: 100_000, changes: 0 }
   const open = new Set<
@@ -59,7 +58,7 @@ const hostOf = ({ callers = "", hosts = "", offers = "", self = "a", silent = ""
     members,
     notEnded,
     directory: stub({ offer: (_: string, member: SectionId) => offers.includes(nodeOf(member)) ? {} : undefined }),
-    processes: { hosted: (sworm) => [SHOP, CACHE].find(({ id }) => id === sworm) },
+    processes: { hosted: (sworm) => sworm === SHOP.id ? SHOP : undefined },
     requests: stub({
       answer: (_: unknown, handle: typeof handler) => handler = handle,
       ask: (_node: string, _kind: unknown, body: Request) =>
@@ -70,6 +69,7 @@ const hostOf = ({ callers = "", hosts = "", offers = "", self = "a", silent = ""
         })
     }),
     fork: Effect.runFork,
+    standingOf: (sworm) => ({ ...standingOf(self, sworm === SHOP.id), isResigning: statuses[self] === "leaving" }),
     isConfirmedSilent: (_, member) => silent.includes(nodeOf(member)),
     onChanged: () => state.changes++,
     stopWithinMs: STOP_WITHIN_MS,
@@ -82,7 +82,8 @@ const hostOf = ({ callers = "", hosts = "", offers = "", self = "a", silent = ""
   const reviewAfter = (ms: number): void => {
     state.nowMs += ms
     for (const id of hosts + callers) {
-      electorate.recordAttendance(`1/${id}`, { sentMs: state.nowMs, isHost: hosts.includes(id) })
+      const standing = { ...standingOf(id, hosts.includes(id)), isResigning: statuses[id] === "leaving" }
+      electorate.recordAttendance(`1/${id}`, { sentMs: state.nowMs, standing, stamp: 0 })
     }
     elections.review(SHOP.id)
   }
@@ -121,11 +122,13 @@ describe("the next voters", () => {
     ["a member that only calls gains no vote", { voters: "a", members: alive("b"), callers: "b" }, undefined],
     ["a leaving host gains no vote", { voters: "a", members: { b: "leaving" }, hosts: "b" }, undefined],
     ["a host that has ended gains no vote", { voters: "a", members: { b: "replaced" }, hosts: "b" }, undefined],
-    ["a leaving host doesn't replace the last voter by nobody", {
-      voters: "b",
-      members: { a: "leaving", b: "left" }
-    }, undefined],
-    ["a voter that ceases to host loses its vote", { voters: "abc", members: alive("bc"), callers: "b" }, "ac"],
+    ["a leaving host doesn't succeed the last voter", { voters: "b", members: { a: "leaving", b: "left" } }, ""],
+    ["a voter that ceases to host loses its vote", { voters: "ab", members: alive("b"), callers: "b" }, "a"],
+    [
+      "a founder waits until each member has said whether it can be a witness",
+      { members: alive("bc"), callers: "b" },
+      undefined
+    ],
     ["a voter that has left loses its vote", { voters: "abc", members: { b: "alive", c: "left" } }, "ab"],
     ["a voter that has restarted loses its vote", { voters: "abc", members: { b: "alive", c: "restarted" } }, "ab"],
     ["a dead voter keeps its vote until its silence is confirmed", {
@@ -182,7 +185,7 @@ describe("the next voters", () => {
     const { elections, receive, reviewAfter } = hostOf({ members: { b: "dead", c: "dead" }, offers })
     receive(listOf(1, otherVoters), "1/a", "other")
     reviewAfter(0)
-    expect(elections.votersOf(SHOP.id)).toEqual(expected)
+    expect(elections.listOf(SHOP.id)?.voters ?? []).toEqual(expected)
   })
 })
 
@@ -205,7 +208,11 @@ describe("the turn to propose", () => {
     ["a voter leaves one more turn to a running attempt", sceneOf("a", { list: { promised: ballotOf(1, "c") } }), 1],
     ["a voter doesn't wait for its own earlier attempt", sceneOf("a", { list: { promised: ballotOf(1, "a") } }), 0],
     ["a voter doesn't wait for the attempt of one that has left", sceneOf("a", { list: proposalOf(1, "z", "a") }), 0],
-    ["if no voter remains, a host waits for each older host", sceneOf("c", { voters: "z", hosts: "a" }), 1],
+    [
+      "if no voter remains, a host waits for each older host",
+      sceneOf("c", { voters: "z", hosts: "a", callers: "b" }),
+      1
+    ],
     ["a host without a vote never goes before a living voter", sceneOf("a", { voters: "bcz" }), Infinity]
   ])("%s", (_, scene, turns) => {
     const { asked, reviewAfter } = hostOf(scene)
@@ -216,7 +223,8 @@ describe("the turn to propose", () => {
 
   it("a voter that started earlier goes first, whatever its id", () => {
     const { asked, receive } = hostOf({ self: "b", members: { a: "restarted", z: "left" } })
-    receive({ version: 1, voters: ["1/b", "1/z", "2/a"] })
+    const voters = ["1/b", "1/z", "2/a"]
+    receive({ ...listOf(1, ""), voters, hosts: voters })
     expect(asked()).toBe("a")
   })
 
@@ -274,6 +282,20 @@ describe("an attempt", () => {
     reviewAfter(0)
     expect(sent()[0]?.promised).toEqual(ballotOf(2, "a"))
   })
+
+  it.each([["responds", "bcd"], ["has just crashed", "abcd"]])(
+    "takes the vote of a leaving voter only if the last of the other voters %s",
+    (fate, voters) => {
+      const members = { ...alive("bcd"), a: "leaving" } as const
+      const { electorate, fail, respond, reviewAfter, supportAll } = hostOf({ voters: "abcd", members, hosts: "bcd" })
+      reviewAfter(0)
+      for (const id of "bc") respond(id)
+      expect(electorate.list.proposal).toBeUndefined()
+      if (fate === "responds") supportAll()
+      else fail("d")
+      expect([electorate.voters, electorate.list.hosts]).toEqual([sectionsOf(voters), sectionsOf("abcd")])
+    }
+  )
 
   it("has no second attempt beside it, and is repeated at once if a review has fallen into it", () => {
     const { asked, fail, reviewAfter, sent } = begin()
@@ -334,14 +356,10 @@ describe("the exchange of lists", () => {
 
   it("a node retains the voters of a sworm that it doesn't host, and proposes nothing for it", () => {
     const { asked, elections, receive } = hostOf({ voters: "a", members: { b: "alive", z: "left" } })
-    expect([elections.votersOf("other"), elections.hasVoterElsewhere(new Set("b"))]).toEqual([[], false])
+    expect([elections.listOf("other"), elections.hasVoterElsewhere(new Set("b"))]).toEqual([undefined, false])
     receive(listOf(1, "bz"), "1/a", "other")
-    expect([elections.votersOf("other"), elections.hasVoterElsewhere(new Set("b"))]).toEqual([["1/b", "1/z"], true])
-    expect([asked(), elections.respond([{ sworm: "other", stamp: 0 }])[0]?.isHost]).toEqual(["", false])
-  })
-
-  it("a node asks for no vote in a sworm that it hosts with a placement that has no voters", () => {
-    expect(steady().elections.respond([{ sworm: CACHE.id, stamp: 0 }])[0]?.isHost).toBe(false)
+    expect([elections.listOf("other"), elections.hasVoterElsewhere(new Set("b"))]).toEqual([listOf(1, "bz"), true])
+    expect(asked()).toBe("")
   })
 
   it.each<[string, Partial<Scene>, boolean]>([
@@ -352,7 +370,8 @@ describe("the exchange of lists", () => {
   ])("the response to a roll call carries %s", (_, scene, hasReport) => {
     const { elections, electorate } = hostOf({ self: "b", voters: "ab", members: alive("a"), ...scene })
     const report = hasReport ? electorate.report() : undefined
-    expect(elections.respond(steady().elections.ask([SHOP]))).toEqual([{ isHost: true, report }])
+    const rollCall = { port: undefined, stopWithinMs: STOP_WITHIN_MS, sworms: steady().elections.ask([SHOP.id]) }
+    expect(elections.respond(rollCall)).toEqual([{ standing: standingOf("b", true), report }])
   })
 
   it.each<[string, VoterList | undefined, VoterList, string]>([
@@ -361,9 +380,9 @@ describe("the exchange of lists", () => {
     ["sends nothing to a member with the same list", undefined, listOf(1, "ab"), ""]
   ])("after a roll call, a node %s", (_, theirs, expected, told) => {
     const { asked, elections, electorate, state } = steady()
-    const sworms = [{ isHost: true, report: theirs && reportOf(theirs) }]
+    const sworms = [{ standing: standingOf("b", true), report: theirs && reportOf(theirs) }]
     elections.onResponse(
-      elections.ask([SHOP]),
+      elections.ask([SHOP.id]),
       { responder: "1/b", port: undefined, lease: undefined, sworms },
       state.nowMs
     )
@@ -372,14 +391,17 @@ describe("the exchange of lists", () => {
 
   it("a host gains its vote as soon as it has responded to a roll call", () => {
     const { elections, electorate, state } = hostOf({ voters: "a", members: alive("b") })
-    const hear = (sworms: Array<{ isHost: boolean; report: undefined }>): VoterList => {
+    const hear = (sworms: RollCallReply["sworms"]): VoterList => {
       elections.onResponse(
-        elections.ask([SHOP]),
+        elections.ask([SHOP.id]),
         { responder: "1/b", port: undefined, lease: undefined, sworms },
         state.nowMs
       )
       return electorate.list
     }
-    expect([hear([]), hear([{ isHost: true, report: undefined }])]).toEqual([listOf(1, "a"), listOf(2, "ab")])
+    expect([hear([]), hear([{ standing: standingOf("b", true), report: undefined }])]).toEqual([
+      listOf(1, "a"),
+      listOf(2, "ab")
+    ])
   })
 })

@@ -9,7 +9,7 @@ import { times } from "../../../support/stubs.ts"
 import { variants } from "../../../support/variants.ts"
 import { timed } from "../../appendOnlyLists.ts"
 import { steer, TIMEOUT_MS } from "../../support.ts"
-import { add, type Cluster, Counters, linesOfLoss, Live } from "./votesFixtures.ts"
+import { add, type Cluster, Counters, linesOfLoss, Live, startWith } from "./votesFixtures.ts"
 
 const deadVoters = Effect.map(internals, ({ deadVoters }) => deadVoters())
 const outvote = (cluster: Cluster, node: string) =>
@@ -17,21 +17,6 @@ const outvote = (cluster: Cluster, node: string) =>
     cluster.eventually(cluster.on(node, deadVoters), (ids) => ids.length > 0),
     cluster.eventually(cluster.on(node, deadVoters), (ids) => ids.length === 0)
   )
-
-/** Starts nodes one after another, so that the first is the oldest. Their transports get these properties. */
-const startWith = Effect.fnUntraced(function* (
-  cluster: Cluster,
-  nodes: string,
-  propertiesOf: (node: string) => Partial<Transport.Transport>
-) {
-  const { network } = cluster.world
-  const { attach } = network
-  Object.assign(network, {
-    attach: (...args: Parameters<typeof attach>) =>
-      Effect.map(attach(...args), (transport) => ({ ...transport, ...propertiesOf(args[0].id) }))
-  })
-  for (const node of nodes) yield* Effect.andThen(cluster.add(node), cluster.advance("1 second"))
-})
 
 describe("a majority on gossip", { timeout: TIMEOUT_MS }, () => {
   it("survives crashes one after another, the oldest first, down to two nodes", () =>

@@ -2,7 +2,7 @@
 import { expect, it } from "vitest"
 import { Placement } from "@sworm/sworm"
 import { Electorate } from "../../../../src/node/placement/electorate.ts"
-import { alive, rosterOf, sectionsOf, type Statuses } from "./roster.ts"
+import { alive, rosterOf, seatsOf, sectionsOf, standingOf, type Statuses } from "./roster.ts"
 
 const [STOP_WITHIN_MS, OVERLAP_MS] = [6000, 7500]
 
@@ -17,8 +17,9 @@ const electorateOf = (voters: string, statuses: Statuses, { isHost = true } = {}
     overlapMs: OVERLAP_MS,
     nowMs: () => clock.nowMs
   })
-  electorate.advance({ version: 1, voters: sectionsOf(voters) })
-  const hear = (id: string, sentMs: number): void => electorate.recordAttendance(`1/${id}`, { sentMs, isHost: true })
+  electorate.advance({ version: 1, ...seatsOf(voters) })
+  const hear = (id: string, sentMs: number): void =>
+    electorate.recordAttendance(`1/${id}`, { sentMs, standing: standingOf(id, true), stamp: 0 })
   const holdsAt = (nowMs: number): boolean => {
     clock.nowMs = nowMs
     return electorate.holds()
@@ -52,7 +53,7 @@ it("the latest contacts count first, so that an old one doesn't shorten the leas
 it("a change of the voters doesn't shorten the lease that the old voters have given", () => {
   const { electorate, hear, holdsAt } = electorateOf("ab", { b: "alive", c: "alive", d: "alive", e: "alive" })
   hear("b", 0)
-  electorate.advance({ version: 2, voters: sectionsOf("abcde") })
+  electorate.advance({ version: 2, ...seatsOf("abcde") })
   expect([STOP_WITHIN_MS, STOP_WITHIN_MS + 1].map(holdsAt)).toEqual([true, false])
 })
 
@@ -60,15 +61,15 @@ it("an earlier contact with a quorum of the new voters doesn't shorten the lease
   const { electorate, hear, holdsAt } = electorateOf("abc", alive("bcde"))
   hear("b", 2000)
   hear("c", 1000)
-  electorate.advance({ version: 2, voters: sectionsOf("abcde") })
+  electorate.advance({ version: 2, ...seatsOf("abcde") })
   expect(holdsAt(2000 + STOP_WITHIN_MS)).toBe(true)
 })
 
 it("a voter of a replaced list may run processes until the overlap has passed", () => {
   const { clock, electorate } = electorateOf("abc", { b: "alive", c: "dead" })
-  electorate.advance({ version: 1, voters: sectionsOf("abc"), promised: { round: 1, proposer: "1/a" } })
+  electorate.advance({ version: 1, ...seatsOf("abc"), promised: { round: 1, proposer: "1/a" } })
   expect(electorate.report().former).toEqual([])
-  electorate.advance({ version: 2, voters: sectionsOf("ab") })
+  electorate.advance({ version: 2, ...seatsOf("ab") })
   expect(electorate.mayRunProcesses("1/c")).toBe(true)
   clock.nowMs = OVERLAP_MS
   expect(["1/b", "1/c"].map((voter) => electorate.mayRunProcesses(voter))).toEqual([true, false])
@@ -77,7 +78,7 @@ it("a voter of a replaced list may run processes until the overlap has passed", 
 it("a side needs a quorum of both lists while a proposal is open", () => {
   const { electorate } = electorateOf("abc", { b: "alive", c: "alive", d: "alive", e: "alive" })
   const ballot = { round: 1, proposer: "1/c" }
-  electorate.advance({ ...electorate.list, promised: ballot, proposal: { ballot, voters: sectionsOf("abcde") } })
+  electorate.advance({ ...electorate.list, promised: ballot, proposal: { ballot, ...seatsOf("abcde") } })
   const sides = ["ab", "cde", "abd"].map((side) => electorate.isQuorum(new Set(sectionsOf(side))))
   expect(sides).toEqual([false, false, true])
 })
@@ -120,21 +121,21 @@ it("a node that has never seen a voter remembers another node's report that the 
 
 it("a report tells how long each replaced list is still in use", () => {
   const { clock, electorate } = electorateOf("abc", alive("bc"))
-  electorate.advance({ version: 2, voters: sectionsOf("ab") })
+  electorate.advance({ version: 2, ...seatsOf("ab") })
   clock.nowMs = 1000
-  electorate.advance({ version: 3, voters: sectionsOf("a") })
+  electorate.advance({ version: 3, ...seatsOf("a") })
   clock.nowMs = 1500.5
   expect(electorate.report().former).toEqual([
-    { voters: sectionsOf("abc"), forMs: OVERLAP_MS - 1500 },
-    { voters: sectionsOf("ab"), forMs: OVERLAP_MS - 500 }
+    { ...seatsOf("abc"), forMs: OVERLAP_MS - 1500 },
+    { ...seatsOf("ab"), forMs: OVERLAP_MS - 500 }
   ])
 })
 
 it("a node takes the replaced lists from the report of a later version, and from no other report", () => {
   const { clock, electorate } = electorateOf("ab", alive("bc"))
-  const list = { version: 3, voters: sectionsOf("ab") }
+  const list = { version: 3, ...seatsOf("ab") }
   clock.nowMs = 1000
-  electorate.merge({ list, former: [{ voters: sectionsOf("abc"), forMs: 500 }], expired: [] })
+  electorate.merge({ list, former: [{ ...seatsOf("abc"), forMs: 500 }], expired: [] })
   electorate.merge({ list, former: [], expired: [] })
   const mayRunAt = (nowMs: number): boolean => {
     clock.nowMs = nowMs
@@ -145,7 +146,7 @@ it("a node takes the replaced lists from the report of a later version, and from
 
 it("a silence needs a quorum of the replaced list too, until the overlap has passed", () => {
   const { clock, electorate } = electorateOf("abcde", alive("bcde"))
-  electorate.advance({ version: 2, voters: sectionsOf("abc") })
+  electorate.advance({ version: 2, ...seatsOf("abc") })
   const verdicts = () => ["ab", "cde", "abd"].map((side) => electorate.meetsEveryQuorum(new Set(sectionsOf(side))))
   expect(verdicts()).toEqual([false, false, true])
   clock.nowMs = OVERLAP_MS
@@ -155,7 +156,7 @@ it("a silence needs a quorum of the replaced list too, until the overlap has pas
 it("the first voters can confirm a silence while they are only proposed", () => {
   const { electorate } = electorateOf("", alive("bc"))
   const ballot = { round: 1, proposer: "1/a" }
-  electorate.advance({ ...electorate.list, promised: ballot, proposal: { ballot, voters: sectionsOf("abc") } })
+  electorate.advance({ ...electorate.list, promised: ballot, proposal: { ballot, ...seatsOf("abc") } })
   expect(electorate.meetsEveryQuorum(new Set(sectionsOf("ab")))).toBe(true)
 })
 
@@ -193,18 +194,39 @@ it.each<[string, string, Statuses, string, boolean]>([
 ])("a leaving node %s", (_, voters, statuses, responders, expected) => {
   const { electorate, hear } = electorateOf(voters, statuses)
   for (const id of voters.replace("a", "")) hear(id, responders.includes(id) ? 100 : 99)
-  expect(electorate.isNeededToOutvote(100)).toBe(expected)
+  expect(electorate.votesWithQuorum && electorate.hasDoubt(100)).toBe(expected)
 })
 
 it("a leaving node is needed against a voter that is only proposed, and has never responded", () => {
   const { electorate } = electorateOf("a", alive("b"))
   const ballot = { round: 1, proposer: "1/a" }
-  electorate.advance({ ...electorate.list, promised: ballot, proposal: { ballot, voters: sectionsOf("ab") } })
-  expect(electorate.isNeededToOutvote(100)).toBe(true)
+  electorate.advance({ ...electorate.list, promised: ballot, proposal: { ballot, ...seatsOf("ab") } })
+  expect(electorate.votesWithQuorum && electorate.hasDoubt(100)).toBe(true)
 })
 
-it.each([["has no vote", "bcd", "bcd"], ["is about to gain its vote", "bcd", "abcd"], [
-  "is about to lose its vote",
+it("a listed host without a vote gets a lease from a quorum of the voters, to which it adds nothing", () => {
+  const { electorate, hear, holdsAt } = electorateOf("bcd", alive("bcd"))
+  electorate.advance({ version: 2, ...seatsOf("bcd"), hosts: sectionsOf("abcd") })
+  hear("b", 0)
+  expect(holdsAt(0)).toBe(false)
+  hear("c", 0)
+  expect(holdsAt(0)).toBe(true)
+})
+
+it("a listed host may run processes without a vote, and a witness runs none", () => {
+  const { electorate } = electorateOf("", alive("bcd"))
+  electorate.advance({ version: 2, ...seatsOf("a", "bc"), hosts: sectionsOf("ad") })
+  expect(sectionsOf("bd").map((member) => electorate.mayRunProcesses(member))).toEqual([false, true])
+})
+
+it.each([["b", true], ["a", false]])("a witness wins no tie against a host (%s: %s)", (survivor, expected) => {
+  const { electorate } = electorateOf("", { a: "dead", b: "dead", c: "left", [survivor]: "alive" })
+  electorate.advance({ version: 2, ...seatsOf("b", "ac") })
+  expect(electorate.mayChoose(new Set(sectionsOf(survivor)))).toBe(expected)
+})
+
+it.each([["is not listed", "bcd", "bcd"], ["is about to be listed", "bcd", "abcd"], [
+  "is about to lose its seat",
   "abcd",
   "bcd"
 ]])(
@@ -212,7 +234,7 @@ it.each([["has no vote", "bcd", "bcd"], ["is about to gain its vote", "bcd", "ab
   (_, voters, proposed) => {
     const { electorate, hear, holdsAt } = electorateOf(voters, alive("bcd"))
     const ballot = { round: 1, proposer: "1/b" }
-    electorate.advance({ ...electorate.list, promised: ballot, proposal: { ballot, voters: sectionsOf(proposed) } })
+    electorate.advance({ ...electorate.list, promised: ballot, proposal: { ballot, ...seatsOf(proposed) } })
     for (const id of "bcd") hear(id, 0)
     expect(holdsAt(0)).toBe(false)
   }
@@ -221,6 +243,6 @@ it.each([["has no vote", "bcd", "bcd"], ["is about to gain its vote", "bcd", "ab
 it("a node that only retains the list counts no quorum", () => {
   const { electorate } = electorateOf("ab", alive("b"), { isHost: false })
   const all = new Set(sectionsOf("ab"))
-  const verdicts = [electorate.isQuorum(all), electorate.meetsEveryQuorum(all), electorate.isNeededToOutvote(0)]
+  const verdicts = [electorate.isQuorum(all), electorate.meetsEveryQuorum(all), electorate.votesWithQuorum]
   expect([...verdicts, electorate.holds()]).toEqual([false, false, false, false])
 })

@@ -3,6 +3,8 @@ import type { Members } from "../../../../src/membership/backend.ts"
 import { sectionOf } from "../../../../src/membership/memberViews.ts"
 import { bootOf, nodeOf, type SectionId } from "../../../../src/protocol/rules/ids.ts"
 import { isGone, type MemberRecord } from "../../../../src/protocol/rules/members.ts"
+import type { Standing } from "../../../../src/protocol/rules/nextSeats.ts"
+import type { Seats } from "../../../../src/protocol/rules/voterLists.ts"
 import { stub } from "../../../support/stubs.ts"
 
 /**
@@ -14,6 +16,24 @@ export type Status = MemberRecord["status"] | "ended" | "replaced" | "expired" |
 export type Statuses = Readonly<Record<string, Status>>
 
 export const sectionsOf = (ids: string): Array<SectionId> => [...ids].map((id) => `1/${id}`)
+
+/** Returns the seats of these voting hosts, and of these witnesses. */
+export const seatsOf = (hosts: string, witnesses = ""): Seats => ({
+  voters: sectionsOf(hosts + witnesses).sort(),
+  witnesses: sectionsOf(witnesses),
+  hosts: sectionsOf(hosts),
+  outvoted: []
+})
+
+/** Returns the standing of a young member that stays, on a machine of its own. */
+export const standingOf = (id: string, isHost: boolean): Standing => ({
+  isHost,
+  isResigning: false,
+  admitsWitnesses: true,
+  mayWitness: true,
+  isEstablished: false,
+  machine: id.charCodeAt(0)
+})
 
 export const alive = (ids: string): Statuses => Object.fromEntries([...ids].map((id) => [id, "alive"]))
 
