@@ -75,7 +75,7 @@ const [tested, simulated] = await Promise.all([
 const results = [...tested, ...simulated]
 
 printCounts("Tests skipped:", results.flatMap(({ skipped }) => skipped))
-// The end of a long output is read first. `.ci/run` repeats the lines from the first "Failed (" to "Totals:".
+// The end of a long output is read first. `.ci/run` repeats the first lines of each "Failed (".
 for (const { failures, title } of results) {
   for (const failure of new Set(failures)) console.log(`\nFailed (${title}): ${failure}`)
 }

@@ -83,8 +83,8 @@ needing(onNode, onLinux).it("npm test prints only failures and totals into a pip
   expect(output).toMatch(/^- +1,\n\+ +2,$/m)
   expect(stdout).toMatch(/\n1 passed, 1 failed\n$/)
 
-  const [, filterOfCi = ""] = /sed -n '(.*Failed.*)'/.exec(readFileSync(join(root, ".ci/run"), "utf8"))!
-  const repeatedByCi = spawnSync("sed", ["-n", filterOfCi], { input: stdout, encoding: "utf8" }).stdout
+  const [, filterOfCi = ""] = /(grep .*'\^Failed \(')/.exec(readFileSync(join(root, ".ci/run"), "utf8"))!
+  const repeatedByCi = spawnSync("sh", ["-c", filterOfCi], { input: stdout, encoding: "utf8" }).stdout
   expect(repeatedByCi).toMatch(/^Failed \(node, quick\): test\/bad\.test\.ts > bad: AssertionError/)
   expect(repeatedByCi).not.toContain("1 passed")
 })
