@@ -117,7 +117,7 @@ const progressBar = ({ left, moved }: DrainProgress): string => {
   return `[${"#".repeat(filledWidth)}${".".repeat(BAR_WIDTH - filledWidth)}] ${moved} moved, ${left} left`
 }
 
-const describeDuty = ({ detail, kind, sworm }: Duty): string => `The node keeps its ${kind} of "${sworm}": ${detail}`
+const describeDuty = ({ detail, kind, sworm }: Duty): string => `The node keeps its ${kind} in "${sworm}": ${detail}`
 
 export const drain = Command.make(
   "drain",

@@ -164,9 +164,21 @@ it("`explain` says how many sends and senders it leaves out", async () => {
 
 const asLines = (...lines: Array<object>): string => lines.map((line) => JSON.stringify(line)).join("\n")
 
+const emptied = { moved: 3, left: 0, stays: [], duties: [] }
+const withVote = (isPassing: boolean) => ({
+  ...emptied,
+  duties: [{ sworm: "S", kind: "vote", isPassing, detail: "why" }]
+})
+
+it("`drain` succeeds if no other node can take a duty, and names that duty", async () => {
+  const { code, lines } = await (await scriptedNode(asLines(withVote(false)))).read("drain b")
+  expect([code, lines[1]]).toEqual([0, 'The node keeps its vote in "S": why'])
+})
+
 it.each([
-  [{ moved: 3, left: 0 }, 0, /^$/],
-  [{ moved: 2, left: 1, stays: [{ name: "a", detail: "no room" }] }, 1, /1 processes stay.*\n.*"a": no room/],
+  [emptied, 0, /^$/],
+  [{ ...emptied, left: 1, stays: [{ name: "a", detail: "no room" }] }, 1, /1 processes stay.*\n.*"a": no room/],
+  [withVote(true), 1, /still rely on this one.*\n.*keeps its vote in "S": why/],
   [{ error: "no such node" }, 1, /no such node/]
 ])("`drain` shows its progress, and its last line %j decides the exit code", async (last, code, error) => {
   const { read, requests } = await scriptedNode(asLines({ moved: 1, left: 2 }, last))

@@ -67,7 +67,11 @@ describe("the sworm command", () => {
         "other tests of this program may have caused warnings, and the machine may be busy"
       )
       const drain = yield* run("drain", "b")
-      assert.match(drain.out, /\[#{30}\] \d+ moved, 0 left\n$/, drain.out + drain.err)
+      assert.match(
+        drain.out,
+        /\[#{30}\] \d+ moved, 0 left\n(The node keeps its replicas in "Counters": .*\n)?$/,
+        drain.out + drain.err
+      )
       const drained = yield* sworm(b.address, ["status"])
       assert.deepStrictEqual([drained.code, drained.out.includes("drained")], [1, true])
       assert.strictEqual((yield* run("uncordon", "b")).code, 0)

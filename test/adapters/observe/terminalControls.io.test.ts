@@ -19,7 +19,12 @@ const responses: Readonly<Record<string, ReadonlyArray<unknown>>> = {
   "/return": [{ done: name }],
   "/forget": [{ gainedQuorum: [name] }],
   "/projections": [[]],
-  "/drain": [{ moved: 0, left: 1, stays: [{ name, detail: name }] }]
+  "/drain": [{
+    moved: 0,
+    left: 1,
+    stays: [{ name, detail: name }],
+    duties: [{ sworm: name, kind: "vote", detail: name }]
+  }]
 }
 
 /** Runs the command against a fake node, and returns its stdout and stderr. `NAME` stands for the name above. */

@@ -44,7 +44,8 @@ describe("a drain", () => {
       ).length
     })
     const { tookMs, ...last } = await drain().ended()
-    expect(last).toEqual({ node: "a", moved: 35, left: 0, failed: 0, stays: [], duties: [], isFinal: true })
+    const duties = [expect.objectContaining({ kind: "replicas", isPassing: false })]
+    expect(last).toEqual({ node: "a", moved: 35, left: 0, failed: 0, stays: [], duties, isFinal: true })
     expect([offerCount, tookMs < 50]).toEqual([2, true])
     expect([cluster.running("a"), await states(names)]).toEqual([[], names.map(() => 1)])
   })
