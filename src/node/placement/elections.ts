@@ -35,6 +35,8 @@ export interface ElectionsParts extends Pick<ElectorateParts, "notEnded" | "nowM
   readonly requests: Requests
   readonly fork: (effect: Effect.Effect<unknown>) => void
   readonly standingOf: StandingOf
+  /** Sends a roll call to a member before the next round. */
+  readonly callRoll: (member: SectionId) => void
   /** Whether a quorum of the sworm has confirmed the silence of a dead member. */
   readonly isConfirmedSilent: (sworm: string, member: SectionId) => boolean
   readonly onChanged: () => void
@@ -46,7 +48,7 @@ export type OwnVote = "none" | "passing" | "kept"
 /** The progress of this node's attempts for one sworm. */
 interface Campaign {
   /** Since when a change has been needed without any progress. Each new version or ballot is progress. */
-  need: { readonly list: VoterList; readonly sinceMs: number } | undefined
+  need: { readonly list: VoterList; readonly sinceMs: number; readonly asked: Set<SectionId> } | undefined
   /** An attempt is `"outdated"` if something has happened during it that deserves another review. */
   attempt: "none" | "running" | "outdated"
 }
@@ -141,12 +143,12 @@ export class Elections {
   }
 
   onResponse(asked: RollCall["sworms"], { responder, sworms }: RollCallReply, sentMs: number): void {
-    for (const [at, { stamp, sworm }] of asked.entries()) {
+    for (const [at, { stamp: askedStamp, sworm }] of asked.entries()) {
       if (sworms[at] === undefined) return
       const [electorate, { report, standing }] = [this.of(sworm), sworms[at]]
       if (report !== undefined) electorate.merge(report)
-      const responderStamp = report === undefined ? stamp : stampOf(report.list)
-      electorate.recordAttendance(responder, { sentMs, standing, stamp: responderStamp })
+      const stamp = report === undefined ? askedStamp : stampOf(report.list)
+      electorate.recordAttendance(responder, { sentMs, standing, askedStamp, stamp })
       if (report !== undefined && compareVersions(report.list, electorate.list) < 0) this.#tell(sworm, [responder])
       this.review(sworm)
     }
@@ -186,11 +188,17 @@ export class Elections {
     if (campaign.attempt !== "none") return void (campaign.attempt = "outdated")
     const { list } = electorate
     if (!this.#needsChange(sworm) || !this.#mayPropose(electorate)) return void (campaign.need = undefined)
-    if (campaign.need?.list !== list) campaign.need = { list, sinceMs: nowMs() }
+    if (campaign.need?.list !== list) campaign.need = { list, sinceMs: nowMs(), asked: new Set() }
     // Each node leaves the change to its seniors for a while, and lets a running attempt finish. Competing attempts could
     // otherwise interrupt each other forever.
     const hasRival = this.#living().some((member) => member !== this.#self && member === list.promised?.proposer)
     if (nowMs() - campaign.need.sinceMs < (this.#rank(sworm) + Number(hasRival)) * stopWithinMs / 4) return
+    const [outdated, { asked }] = [this.#outdatedStandings(sworm), campaign.need]
+    for (const member of outdated.filter((one) => !asked.has(one))) {
+      asked.add(member)
+      this.#parts.callRoll(member)
+    }
+    if (outdated.length > 0) return
     campaign.attempt = "running"
     fork(Effect.map(this.#attempt(sworm), (isChosen) => {
       const isOutdated = campaign.attempt === "outdated"
@@ -204,6 +212,24 @@ export class Elections {
     const { list } = this.of(sworm)
     if (list.proposal !== undefined) return true
     return this.#ruleOf(sworm) !== undefined && keyOfSeats(this.#wantedSeats(sworm)) !== keyOfSeats(list)
+  }
+
+  /**
+   * Returns the members whose seats would change on a standing that is older than the list. Another proposer may have
+   * chosen that list on a newer standing, and the two would undo each other's changes.
+   */
+  #outdatedStandings(sworm: string): VoterSet {
+    const electorate = this.of(sworm)
+    const { list } = electorate
+    if (list.proposal !== undefined) return []
+    const [stamp, wanted] = [stampOf(list), this.#wantedSeats(sworm)]
+    const changes = (member: SectionId): boolean =>
+      (["voters", "witnesses", "hosts"] as const).some((part) =>
+        wanted[part].includes(member) !== list[part].includes(member)
+      )
+    return this.#living().filter((member) =>
+      changes(member) && (electorate.attendanceOf(member)?.askedStamp ?? stamp) !== stamp
+    )
   }
 
   /** A founder first hears from all members, so that even the first list has its witnesses. */

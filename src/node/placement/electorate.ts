@@ -42,6 +42,8 @@ export interface ElectorateParts {
 export interface Attendance {
   readonly sentMs: number
   readonly standing: Standing
+  /** The `stampOf` the list that this node had when it asked. */
+  readonly askedStamp: number
   /** The `stampOf` the list that the member had. */
   readonly stamp: number
 }

@@ -7,7 +7,7 @@ import { NoResponse } from "../../../../src/messaging/requests/requests.ts"
 import type { Hosted } from "../../../../src/model/hosted/hostedSworm.ts"
 import { Elections } from "../../../../src/node/placement/elections.ts"
 import { nodeOf, type SectionId } from "../../../../src/protocol/rules/ids.ts"
-import { mergeLists, NO_VOTERS, type VoterList } from "../../../../src/protocol/rules/voterLists.ts"
+import { mergeLists, NO_VOTERS, stampOf, type VoterList } from "../../../../src/protocol/rules/voterLists.ts"
 import { stub } from "../../../support/stubs.ts"
 import { alive, rosterOf, seatsOf, sectionsOf, standingOf, type Statuses } from "./roster.ts"
 
@@ -48,7 +48,7 @@ const proposalOf = (round: number, id: string, voters: string) => ({
 
 /** Returns a host of `SHOP`. Each of its requests stays open until the test responds to it. */
 const hostOf = ({ callers = "", hosts = "", offers = "", self = "a", silent = "", ...scene }: Scene) => {
-  const state = { nowMs: 100_000, changes: 0 }
+  const state = { nowMs: 100_000, changes: 0, rollCalls: "" }
   const open = new Set<
     Request & { readonly end: (reply: Effect.Effect<VoterReport | undefined, NoResponse>) => void }
   >()
@@ -70,6 +70,7 @@ const hostOf = ({ callers = "", hosts = "", offers = "", self = "a", silent = ""
     }),
     fork: Effect.runFork,
     standingOf: (sworm) => ({ ...standingOf(self, sworm === SHOP.id), isResigning: statuses[self] === "leaving" }),
+    callRoll: (member) => state.rollCalls += nodeOf(member),
     isConfirmedSilent: (_, member) => silent.includes(nodeOf(member)),
     onChanged: () => state.changes++,
     stopWithinMs: STOP_WITHIN_MS,
@@ -81,9 +82,10 @@ const hostOf = ({ callers = "", hosts = "", offers = "", self = "a", silent = ""
 
   const reviewAfter = (ms: number): void => {
     state.nowMs += ms
+    const stamp = stampOf(electorate.list)
     for (const id of hosts + callers) {
       const standing = { ...standingOf(id, hosts.includes(id)), isResigning: statuses[id] === "leaving" }
-      electorate.recordAttendance(`1/${id}`, { sentMs: state.nowMs, standing, stamp: 0 })
+      electorate.recordAttendance(`1/${id}`, { sentMs: state.nowMs, standing, askedStamp: stamp, stamp })
     }
     elections.review(SHOP.id)
   }
@@ -247,6 +249,22 @@ describe("the turn to propose", () => {
     Object.assign(statuses, alive("ac"))
     reviewAfter(0)
     expect(asked()).toBe("")
+  })
+})
+
+describe("a standing that is older than the list", () => {
+  it("gives no vote back, and makes the proposer ask that member once", () => {
+    const { asked, elections, receive, reviewAfter, state } = hostOf({
+      voters: "abc",
+      members: alive("bc"),
+      hosts: "bc"
+    })
+    reviewAfter(0)
+    receive({ ...listOf(2, "ab"), hosts: sectionsOf("abc") })
+    elections.review(SHOP.id)
+    expect([asked(), state.rollCalls]).toEqual(["", "c"])
+    reviewAfter(0)
+    expect(asked()).toBe("bc")
   })
 })
 
