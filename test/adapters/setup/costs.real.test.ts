@@ -1,11 +1,12 @@
 // What single operations cost on one node with `durable: true` and `Setup` on PostgreSQL, so that no count grows unseen.
 import { assert } from "@effect/vitest"
-import { Clock, Context, Effect, Layer, Queue, Record, Ref, Schedule, Schema } from "effect"
+import { Clock, Context, Effect, Fiber, Layer, Queue, Record, Ref, Schedule, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sends, Sworm } from "@sworm/sworm"
 import * as Setup from "@sworm/sworm/setup"
 import { logging, onOneServer } from "../postgres/databases.ts"
 import { withPostgres } from "../postgres/servers.ts"
+import { becomes } from "../../cluster/wait.ts"
 import { needing } from "../../support/needs.ts"
 import { type Counts, startLockstep } from "./lockstep.ts"
 
@@ -33,7 +34,8 @@ const startBank = Effect.fnUntraced(function* (database: string, idleTimeout: "5
   const Counter = Process.make("Counter", { state: Schema.Int, idleTimeout, protocol: [Add] })
   class Bank extends Sworm.Service<Bank>()("Bank", { processes: [Account, Counter], durable: true }) {}
   const credits = yield* Queue.unbounded<void>()
-  const init = () => Effect.succeed(0)
+  let starts = 0
+  const init = () => (starts++, Effect.succeed(0))
   const add = (_: unknown, { state }: { readonly state: Ref.Ref<number> }) => Ref.update(state, (n) => n + 1)
   const accounts = Bank.toLayer(Sends.from(Account, [Account]), {
     init,
@@ -52,6 +54,7 @@ const startBank = Effect.fnUntraced(function* (database: string, idleTimeout: "5
   return {
     add: (name: string) => bank.ensure(Counter, name, {}).Add(),
     transfer: Effect.andThen(bank.ensure(Account, "from", {}).Transfer(), Queue.take(credits)),
+    starts: Effect.sync(() => starts),
     asleep: Effect.repeat(bank.running().count(), { until: (count) => count === 0, schedule: Schedule.spaced(20) })
   }
 })
@@ -59,15 +62,22 @@ const startBank = Effect.fnUntraced(function* (database: string, idleTimeout: "5
 needing(withPostgres).describe("Setup on PostgreSQL", () => {
   const aDatabase = onOneServer()
 
-  logging("acquires more than 60 names in one transaction during a burst", () =>
+  logging("claims more than 60 names in one transaction during a burst", () =>
     Effect.gen(function* () {
       const { administer, url } = yield* aDatabase()
-      const { add, asleep } = yield* startBank(url, "50 millis")
-      const callAll = Effect.forEach(Array(240).keys(), (n) => add(`sleeper-${n}`), { concurrency: "unbounded" })
-      yield* Effect.all([callAll, asleep, callAll])
-      const [largest] = yield* administer(`select count(*)::int as names from sworm_changes
-        where position('/n/' in key) > 0 and value is not null group by revision order by 1 desc limit 1`)
-      assert.isAbove(Number(largest!["names"]), 60)
+      const { add, starts } = yield* startBank(url, "1 hour")
+      yield* add("counter-0")
+      // The claims queue behind this lock, so the size of their batch doesn't depend on the machine's speed.
+      yield* Effect.forEach(["begin", "lock table sworm_changes in exclusive mode"], administer)
+      const calls = yield* Effect.forkChild(
+        Effect.forEach(Array(240).keys(), (n) => add(`counter-${n}`), { concurrency: "unbounded" })
+      )
+      yield* becomes("all processes have started", starts, 240)
+      yield* Effect.andThen(administer("commit"), Fiber.join(calls))
+      const claims = `from sworm_changes where position('/n/' in key) > 0 and value is not null`
+      const numberOf = (query: string) => Effect.map(administer(query), ([row]) => Number(row!["count"]))
+      yield* becomes("all names have claims", numberOf(`select count(distinct key) ${claims}`), 240)
+      assert.isAbove(yield* numberOf(`select count(*) ${claims} group by revision order by 1 desc limit 1`), 60)
     }))
 
   logging("stays within its budget of fibers, statements and round trips", () =>
