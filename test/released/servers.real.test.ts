@@ -4,6 +4,7 @@ import { Effect } from "effect"
 import { withEtcd } from "../adapters/etcd/servers.ts"
 import { sworm } from "../adapters/observe/command.ts"
 import { withPostgres } from "../adapters/postgres/servers.ts"
+import { timeout_ms } from "../cluster/wait.ts"
 import { needing } from "../support/needs.ts"
 import { dumps } from "./catalog.ts"
 import { sqliteFileOf } from "./nodes.ts"
@@ -16,7 +17,7 @@ describe("[U1] [U2] the data that a release has stored opens whole, and its work
     const server = SERVERS[dump.store]
     if (server === undefined) continue
     needing(server === "etcd" ? withEtcd : withPostgres)
-      .live(dump.path, () => Effect.flatMap(restoreDump(dump), (place) => runNode("new", dump, place)))
+      .live(dump.path, () => Effect.flatMap(restoreDump(dump), (place) => runNode("new", dump, place)), timeout_ms)
   }
 })
 
@@ -33,6 +34,7 @@ for (const release of ["7371b6d", "bc96fe1ce", releases.at(-1)!]) {
         // These two samples depend on the backend, or on a table that isn't part of the store.
         const samples = dump.samples.filter((name) => name !== "snapshots" && name !== "projections")
         yield* runNode("new", { ...dump, samples }, target)
-      })
+      }),
+    timeout_ms
   )
 }
