@@ -4,6 +4,9 @@ import { Rpc } from "effect/rpc"
 import { describe, expect, it } from "vitest"
 import { Handoff, Process, Sworm } from "@sworm/sworm"
 import { TestCluster } from "@sworm/sworm/testing"
+import { Method } from "../../../../src/messaging/requests/table.ts"
+import { msgpack } from "../../../../src/protocol/wire/codec.ts"
+import { Channel } from "../../../../src/protocol/wire/wire.ts"
 import { timed } from "../../appendOnlyLists.ts"
 import { steer, TIMEOUT_MS } from "../../support.ts"
 import { startWith } from "./votesFixtures.ts"
@@ -43,6 +46,16 @@ const drain = (cluster: Cluster, node: string, deadline?: number) =>
     node,
     Handoff.Handoff.use(({ drain }) => Effect.map(Stream.runLast(drain({ deadline })), Option.getOrThrow))
   )
+
+const countVoterRequests = ({ world }: Cluster): () => number => {
+  let count = 0
+  world.network.trace(({ body, channel }) => {
+    if (channel !== Channel.request) return
+    const messages = (msgpack.decode(body) as ReadonlyArray<ReadonlyArray<unknown>>).slice(1)
+    count += messages.filter(([, , method]) => method === Method.voters.number).length
+  })
+  return () => count
+}
 
 /** Begins the shutdown of a node, which a call keeps waiting for 8 seconds, and so beyond `stopWithin`. Returns the fiber of that call. */
 const stopSlowly = Effect.fnUntraced(function* (cluster: Cluster, node: string, caller: string) {
@@ -118,8 +131,11 @@ describe("a drained host", { timeout: TIMEOUT_MS }, () => {
       const names = [..."abcdef"].flatMap((node) => [1, 2, 3].map((number) => `${number}@${node}`))
       const workOnAll = Effect.forEach(names, (name) => work(cluster, "d", name), { concurrency: "unbounded" })
       yield* workOnAll
+      const proposals = countVoterRequests(cluster)
       const reports = yield* Effect.forEach("abc", (node) => drain(cluster, node), { concurrency: "unbounded" })
       expect(reports.map(({ duties, left }) => [left, duties])).toEqual([[0, []], [0, []], [0, []]])
+      // Each of the three changes takes three requests to each of five members.
+      expect(proposals()).toBeLessThanOrEqual(3 * 3 * 5)
       for (const node of "abc") yield* cluster.kill(node)
       expect(yield* workOnAll).toEqual(names.map(() => 2))
     }))
