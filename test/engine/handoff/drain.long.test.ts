@@ -42,8 +42,9 @@ describe("draining a node", () => {
       for (const name of names) await register(cluster, "a", name)
       for (const name of names) await cluster.get("b", (things) => things.client(Thing, name).Add({ by: 2 }))
       assert.strictEqual(cluster.running("c").length, 33)
-      const last = await final(cluster, asked, { node: "c" })
-      assert.deepStrictEqual(last, { node: "c", moved: 33, left: 0, failed: 0, stays: [], duties: [], isFinal: true })
+      const { duties, ...last } = await final(cluster, asked, { node: "c" })
+      assert.deepStrictEqual(last, { node: "c", moved: 33, left: 0, failed: 0, stays: [], isFinal: true })
+      assert.deepStrictEqual(duties.map(({ isPassing, kind }) => [kind, isPassing]), [["vote", false]])
       assert.deepStrictEqual(cluster.running("c"), [])
       await cluster.until("all know", () => cluster.isAgreed())
       for (const name of names) {

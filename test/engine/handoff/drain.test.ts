@@ -31,7 +31,7 @@ const startDrainable = async (ids: string, options?: JobsOptions) => {
 }
 
 describe("a drain", () => {
-  it("moves the processes with their states in batches, and ends as soon as the node is empty", async () => {
+  it("moves the processes with their states in batches, and ends as soon as it has passed its vote on", async () => {
     const { cluster, drain, register, states } = await startDrainable("ab")
     const names = namesAt("a", 35)
     await register(names)
@@ -46,7 +46,7 @@ describe("a drain", () => {
     const { tookMs, ...last } = await drain().ended()
     const duties = [expect.objectContaining({ kind: "replicas", isPassing: false })]
     expect(last).toEqual({ node: "a", moved: 35, left: 0, failed: 0, stays: [], duties, isFinal: true })
-    expect([offerCount, tookMs < 50]).toEqual([2, true])
+    expect([offerCount, tookMs < 150]).toEqual([2, true])
     expect([cluster.running("a"), await states(names)]).toEqual([[], names.map(() => 1)])
   })
 

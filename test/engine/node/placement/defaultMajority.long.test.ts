@@ -250,7 +250,7 @@ it("a leaving host waits for a silent one, even if `stopWithin` is shorter than 
 }, TIMEOUT_MS)
 
 it(
-  "hosts that all leave don't wait for a silent one",
+  "hosts that all leave wait for a silent one only until it has lost its vote",
   () =>
     TestCluster.run(makeLists().program, { database: false }, function* (cluster) {
       yield* Effect.all([
@@ -261,7 +261,8 @@ it(
       const [took] = yield* Effect.timed(
         Effect.forEach(["a", "b"], (node) => cluster.stop(node), { concurrency: "unbounded" })
       )
-      expect(Duration.toMillis(took)).toBeLessThan(1000)
+      // A silence is confirmed after 7.5 seconds, in the next round of 1.5 seconds. Three seconds have already passed.
+      expect(Duration.toMillis(took)).toBeLessThan(6000)
     }),
   TIMEOUT_MS
 )
