@@ -17,7 +17,7 @@ const MAX_LISTED_STAYING_PROCESSES = 100
 
 const VOTE_DETAILS = {
   passing: "the other voters have not yet agreed on a list without it",
-  kept: "no other node can take its place as a voter"
+  kept: "it still runs processes, or no other node can take its place as a voter"
 }
 
 /** The state of one drain. */

@@ -110,6 +110,7 @@ const standingOf = (rules: SeatRules, node: SeatNode): Standing => {
     isResigning,
     admitsWitnesses: true,
     mayWitness: isResigning ? rules.keepsThirdVoter : rules.hasWitnesses,
+    stopWithinMs: 6000,
     isEstablished: !(rules.excludesScripts && isScript(node)),
     machine: (rules.separatesMachines ? node.machine : idOf(node)).charCodeAt(0)
   }

@@ -122,6 +122,11 @@ export class ClosingSworms {
     this.#checkCalls()
   }
 
+  /** Whether a shutdown may be in progress. */
+  get isNodeClosing(): boolean {
+    return this.#activeSteps > 0 || this.#parts.nowMs() < this.#lastStepMs + BETWEEN_SWORMS_MS
+  }
+
   #runStep<A>(step: Effect.Effect<A>): Effect.Effect<A> {
     const end = (): void => {
       this.#activeSteps--
@@ -251,8 +256,7 @@ export class ClosingSworms {
       if (release !== undefined) Deferred.doneUnsafe(release, Exit.interrupt())
       return
     }
-    const isNodeClosing = this.#activeSteps > 0 || nowMs < this.#lastStepMs + BETWEEN_SWORMS_MS
-    const isOver = !this.#closedSworms.has(cause!) || (nowMs + POLL_MS > deadlineMs && !isNodeClosing)
+    const isOver = !this.#closedSworms.has(cause!) || (nowMs + POLL_MS > deadlineMs && !this.isNodeClosing)
     if (release !== undefined && (isOver || work?.isAbandoned() === true)) Deferred.doneUnsafe(release, Exit.void)
   }
 }

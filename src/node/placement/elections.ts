@@ -115,11 +115,25 @@ export class Elections {
     return list?.version === 0 ? undefined : list
   }
 
-  /** Whether the living members are a quorum of each sworm with hosts that this node witnesses. */
-  get isOnSideOfWitnessed(): boolean {
+  /**
+   * Whether the sworms that this node doesn't host let it evict dead members. A witness needs a quorum for that, as a host
+   * does. Without a host, no process reports that it waits for a state, so the claims of an outvoted host say so.
+   */
+  get allowsEviction(): boolean {
     const living = new Set(this.#living())
-    return this.witnessed().map((sworm) => this.of(sworm))
-      .every((electorate) => electorate.list.hosts.length === 0 || electorate.isQuorum(living))
+    return this.#electorates.entries().every(([sworm, electorate]) => {
+      const { hosts, outvoted } = electorate.list
+      return hosts.length === 0
+        ? !outvoted.some((host) => this.#mayReturnWithClaims(sworm, host))
+        : !electorate.isWitness(this.#self) || electorate.isQuorum(living)
+    })
+  }
+
+  /** The registry drops the offer of a dead host together with its last claim. */
+  #mayReturnWithClaims(sworm: string, host: SectionId): boolean {
+    const { directory, members } = this.#parts
+    return members.isGone(host) && this.of(sworm).fateOf(host) === "mayRun" &&
+      directory.offer(sworm, host) !== undefined
   }
 
   #merge(sworm: string, report: VoterReport): void {
@@ -134,11 +148,11 @@ export class Elections {
     return sworms.map((sworm) => ({ sworm, stamp: stampOf(this.of(sworm).list) }))
   }
 
-  respond({ stopWithinMs, sworms }: RollCall): RollCallReply["sworms"] {
+  respond(sworms: RollCall["sworms"]): RollCallReply["sworms"] {
     return sworms.map(({ stamp, sworm }) => {
       const report = this.of(sworm).report()
       const isNews = stampOf(report.list) !== stamp || report.list.proposal !== undefined || report.expired.length > 0
-      return { standing: this.#parts.standingOf(sworm, stopWithinMs), report: isNews ? report : undefined }
+      return { standing: this.#parts.standingOf(sworm), report: isNews ? report : undefined }
     })
   }
 
@@ -245,12 +259,11 @@ export class Elections {
   }
 
   #standingOf(sworm: string, member: SectionId): Standing | undefined {
-    const { standingOf, stopWithinMs } = this.#parts
-    return member === this.#self ? standingOf(sworm, stopWithinMs) : this.of(sworm).attendanceOf(member)?.standing
+    return member === this.#self ? this.#parts.standingOf(sworm) : this.of(sworm).attendanceOf(member)?.standing
   }
 
   #wantedSeats(sworm: string): Seats {
-    const { directory, isConfirmedSilent, members } = this.#parts
+    const { isConfirmedSilent, members } = this.#parts
     const electorate = this.of(sworm)
     const mayRun = (member: SectionId): boolean => electorate.fateOf(member) === "mayRun"
     const standings = new Map<SectionId, Standing>()
@@ -264,7 +277,7 @@ export class Elections {
       isLost: (member) =>
         !mayRun(member) ||
         (members.isGone(member) && (!electorate.list.hosts.includes(member) || isConfirmedSilent(sworm, member))),
-      hasClaims: (member) => mayRun(member) && directory.offer(sworm, member) !== undefined
+      hasClaims: (member) => this.#mayReturnWithClaims(sworm, member)
     })
   }
 

@@ -15,11 +15,12 @@ const ENOUGH_VOTERS = 3
 /** What a member says of itself with regard to one sworm. */
 export interface Standing {
   readonly isHost: boolean
-  /** Whether the member is leaving, or is cordoned and has none of the sworm's processes. */
+  /** Whether the member is shutting down, or is cordoned and has none of the sworm's processes. */
   readonly isResigning: boolean
   /** Whether the member's placement of the sworm, if it has one, is the majority. No other rule has witnesses. */
   readonly admitsWitnesses: boolean
   readonly mayWitness: boolean
+  readonly stopWithinMs: number
   /** Whether the member has been running for too long to be a script. */
   readonly isEstablished: boolean
   /** A hash that is the same for the members of one machine. */
@@ -53,7 +54,10 @@ const pickWitnesses = (current: Seats, staying: ReadonlyArray<Applicant>, all: R
   const oldestHost = all.find(({ isHost }) => isHost)
   const isLasting = (one: Applicant): boolean =>
     votes(one) || one.isEstablished || (oldestHost !== undefined && bootOf(one.section) < bootOf(oldestHost.section))
-  const willing = all.filter(({ mayWitness }) => mayWitness).toSorted((a, b) => Number(votes(b)) - Number(votes(a)))
+  // A witness with another `stopWithin` could confirm the silence of a host that is still running.
+  const peers = all.filter((one) => oldestHost === undefined ? votes(one) : one.isHost)
+  const willing = all.filter((one) => one.mayWitness && peers.every((peer) => peer.stopWithinMs === one.stopWithinMs))
+    .toSorted((a, b) => Number(votes(b)) - Number(votes(a)))
   const witnesses: Array<SectionId> = []
   const seat = ({ machine, section }: Applicant): void => {
     if (machines.size >= ENOUGH_VOTERS || machines.has(machine)) return
@@ -61,7 +65,7 @@ const pickWitnesses = (current: Seats, staying: ReadonlyArray<Applicant>, all: R
     witnesses.push(section)
   }
   willing.filter((one) => !one.isHost && !one.isResigning && isLasting(one)).forEach(seat)
-  // Two voters don't survive the loss of the older one, whereas the loss of a third costs nothing.
+  // A resigning member may be the third voter. Its loss then costs nothing, and without it the loss of the oldest would.
   if (machines.size === ENOUGH_VOTERS - 1) {
     willing.filter((one) => one.isResigning && (one.isHost || votes(one))).forEach(seat)
   }
@@ -74,7 +78,9 @@ const dealVotes = (kept: Seats, all: ReadonlyArray<Applicant>, hosts: VoterSet):
   const witnesses = pickWitnesses(kept, staying, all)
   const voters = [...sectionsOf(staying), ...witnesses]
   if (voters.length >= ENOUGH_VOTERS) return { voters, witnesses }
-  if (staying.length > 0 || hosts.length === 0) return { voters: sectionsOf(staying), witnesses: [] }
+  // Witnesses that don't make three voters would only add ways to fail.
+  if (staying.length > 0) return { voters: sectionsOf(staying), witnesses: [] }
+  if (hosts.length === 0) return { voters: [], witnesses: [] }
   // The last hosts need a quorum until they have stopped. They keep their votes only if no member that stays can take one.
   if (witnesses.length > 0) return { voters, witnesses }
   const lastHosts = sectionsOf(all.filter(({ isHost }) => isHost))

@@ -21,7 +21,7 @@ export interface Seats {
    * Invariant: there are hosts only if there are voters.
    */
   readonly hosts: VoterSet
-  /** The dead hosts that have lost their seats, and still have claims. They count against no founders. */
+  /** The dead hosts that have lost their seats, and still have claims. The next hosts needn't outnumber them. */
   readonly outvoted: VoterSet
 }
 

@@ -26,7 +26,6 @@ export interface VoterReport {
 
 export interface RollCall {
   readonly port: PortDescription | undefined
-  readonly stopWithinMs: number
   /** The sworms with voters that the sender hosts or witnesses, each with the `stampOf` its list. */
   readonly sworms: ReadonlyArray<{ readonly sworm: string; readonly stamp: number }>
 }
@@ -54,6 +53,7 @@ const standing = fields({
   isResigning: flag,
   admitsWitnesses: flag,
   mayWitness: flag,
+  stopWithinMs: millis,
   isEstablished: flag,
   machine: count
 })
@@ -67,7 +67,6 @@ export const report: WireFormat<VoterReport> = fields({
 
 export const rollCall: WireFormat<RollCall> = fields({
   port,
-  stopWithinMs: millis,
   sworms: list(fields({ sworm: text, stamp: count }))
 })
 

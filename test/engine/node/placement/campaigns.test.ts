@@ -388,8 +388,7 @@ describe("the exchange of lists", () => {
   ])("the response to a roll call carries %s", (_, scene, hasReport) => {
     const { elections, electorate } = hostOf({ self: "b", voters: "ab", members: alive("a"), ...scene })
     const report = hasReport ? electorate.report() : undefined
-    const rollCall = { port: undefined, stopWithinMs: STOP_WITHIN_MS, sworms: steady().elections.ask([SHOP.id]) }
-    expect(elections.respond(rollCall)).toEqual([{ standing: standingOf("b", true), report }])
+    expect(elections.respond(steady().elections.ask([SHOP.id]))).toEqual([{ standing: standingOf("b", true), report }])
   })
 
   it.each<[string, VoterList | undefined, VoterList, string]>([

@@ -9,7 +9,7 @@ import { msgpack } from "../../../../src/protocol/wire/codec.ts"
 import { Channel } from "../../../../src/protocol/wire/wire.ts"
 import { timed } from "../../appendOnlyLists.ts"
 import { steer, TIMEOUT_MS } from "../../support.ts"
-import { startWith } from "./votesFixtures.ts"
+import { add, Live as OtherLive, startWith } from "./votesFixtures.ts"
 
 const Report = Process.make("Report", {
   state: Schema.Int,
@@ -74,6 +74,17 @@ describe("a leaving host", { timeout: TIMEOUT_MS }, () => {
       yield* cluster.advance("1 minute")
       expect(yield* work(cluster, "b", "one@a")).toBe(2)
     }))
+
+  it("gives up its vote in a sworm that closes only after a slow one", () => {
+    const program = Layer.provideMerge(Live, OtherLive)
+    return TestCluster.run(program, { database: false, nodes: [] }, function* (cluster) {
+      yield* startWith(cluster, "ab")
+      yield* add(cluster, "b", "one@a")
+      yield* stopSlowly(cluster, "a", "b")
+      yield* Effect.andThen(cluster.advance("1 second"), cluster.kill("a"))
+      expect(yield* add(cluster, "b", "one@a")).toBe(2)
+    })
+  })
 
   it("finishes a long call without a vote", () =>
     run("ab", function* (cluster) {

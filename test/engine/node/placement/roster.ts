@@ -31,6 +31,7 @@ export const standingOf = (id: string, isHost: boolean): Standing => ({
   isResigning: false,
   admitsWitnesses: true,
   mayWitness: true,
+  stopWithinMs: 6000,
   isEstablished: false,
   machine: id.charCodeAt(0)
 })

@@ -127,6 +127,15 @@ describe("a sworm with one host", { timeout: TIMEOUT_MS }, () => {
       expect(yield* Effect.isFailure(add(cluster, "a", "other@a"))).toBe(true)
     }))
 
+  it("keeps its states through a partition that outlasts forgetAfter", () =>
+    TestCluster.run(program, { ...EMPTY, settings: { forgetAfter: "1 minute" } }, function* (cluster) {
+      yield* startWith(cluster, "uva")
+      yield* add(cluster, "u", "one@a")
+      yield* Effect.andThen(cluster.partition(["a"], ["u", "v"]), cluster.advance("3 minutes"))
+      yield* cluster.heal
+      expect(yield* cluster.eventually(add(cluster, "u", "one@a"))).toBe(2)
+    }))
+
   it("runs on the next host after a kill, although no node that knew the first one is left", () =>
     TestCluster.run(program, EMPTY, function* (cluster) {
       yield* startWith(cluster, "uva")
