@@ -3,9 +3,9 @@
  * (`protocol/rules/endedMembers.ts`).
  *
  * On gossip, the member list has the answer. A strict backend retains nothing about a node without a lease, so only the
- * nodes that have seen that lease end know the node, and only some of them may have a proof of its death. A node
+ * nodes that have been connected to it know the node, and only some of them may have a proof of its death. A node
  * therefore asks the other members, and tells each new member which nodes may be cut off. A node that no member knows
- * counts as ended, as after a restart of the whole cluster.
+ * counts as ended, as after a restart of the whole cluster, however soon that restart follows.
  */
 import { Effect, Schedule } from "effect"
 import { sectionOf } from "../membership/memberViews.ts"
@@ -82,6 +82,12 @@ export class CutOffNodes {
     if (cutOff.length > 0) fork(this.#tell(member.id, cutOff))
   }
 
+  /** Asks about a dead member that this node doesn't know, while the members that know it are still there. */
+  onDied(member: MemberRecord): void {
+    const { authority, fork, members } = this.#parts
+    if (authority !== undefined && members.member(member.id) === undefined) fork(this.among([sectionOf(member)]))
+  }
+
   #tell(id: string, sections: ReadonlyArray<SectionId>): Effect.Effect<void> {
     const fates = sections.map((section) => ({ section, fate: this.#fateOf(section) }))
     const request = Effect.suspend(() => this.#parts.requests.ask(id, Method.learnFates, fates, REQUEST_TIMEOUT_MS))
@@ -101,11 +107,19 @@ export class CutOffNodes {
 
   #fateOf(section: SectionId): Fate {
     const { members } = this.#parts
-    const learnedFate = this.#learnedFates.get(section)
-    if (learnedFate === "ended" || members.isProvedDead?.(section) === true) return "ended"
+    if (this.#learnedFates.get(section) === "ended" || members.isProvedDead?.(section) === true) return "ended"
     const member = members.member(nodeOf(section))
-    if (member === undefined || member.boot < bootOf(section)) return learnedFate ?? "unknown"
-    return member.boot === bootOf(section) && this.#quorum.mayRun(member) ? "cut off" : "ended"
+    if (member === undefined || member.boot < bootOf(section)) return this.#fateOfNonMember(section)
+    if (member.boot > bootOf(section) || !this.#quorum.mayRun(member)) return "ended"
+    // This node may not have seen the end of the lease yet.
+    return member.status !== "dead" && members.wasConnected?.(section) === false ? "unknown" : "cut off"
+  }
+
+  /** A node that has lost only its store has no lease, but may still connect to this node. */
+  #fateOfNonMember(section: SectionId): Fate {
+    const { authority, connectedBootOf } = this.#parts
+    if (authority !== undefined && connectedBootOf(nodeOf(section)) === bootOf(section)) this.#learn(section, "cut off")
+    return this.#learnedFates.get(section) ?? "unknown"
   }
 
   #otherIds(): ReadonlyArray<string> {

@@ -1,6 +1,9 @@
 /**
  * Membership by leases. A member exists for as long as its key does, and the store deletes the key when the member's
  * lease ends.
+ *
+ * A dead member stays in the list only if this node has been connected to it. Otherwise this node has seen nothing but a
+ * lease, which may have outlasted its node, and continues as if it had joined after that lease ended.
  */
 import { PubSub, Stream } from "effect"
 import type { MemberChange } from "../../Membership.ts"
@@ -8,9 +11,10 @@ import { hash32 } from "../../protocol/rules/hash.ts"
 import { bootOf, nodeOf, type SectionId, sectionId } from "../../protocol/rules/ids.ts"
 import { type Announcement, isGone, type MemberRecord } from "../../protocol/rules/members.ts"
 import { OrderedMap } from "../../protocol/table/orderedMap.ts"
+import type { Peer, Transport } from "../../Transport.ts"
 import { publish } from "../../util/concurrency/publish.ts"
 import type { EngineEvents, Members as Contract, View } from "../backend.ts"
-import { MemberViews, publicMember } from "../memberViews.ts"
+import { MemberViews, publicMember, sectionOf } from "../memberViews.ts"
 
 /** The maximum number of dead or departed members that this node remembers. */
 const MAX_GONE = 1000
@@ -22,6 +26,7 @@ const BACKSTOP_MS = 5000
 
 export interface MembersParts {
   readonly self: Omit<MemberRecord, "hash">
+  readonly transport: Pick<Transport, "peers" | "subscribe">
   readonly outside: Contract["outside"]
   readonly cutOff: Contract["cutOff"]
   readonly joinGraceMs: number
@@ -39,6 +44,8 @@ export class StoreMembers implements Contract {
   /** The nodes that have a member key in the store, by node id and boot. */
   readonly #presentBoots = new Map<SectionId, MemberRecord>()
   readonly #provedDeadBoots = new OrderedMap<SectionId, true>(MAX_GONE)
+  /** The boots whose connection has ended. Each entry is needed only until the boot's lease ends as well. */
+  readonly #disconnectedBoots = new OrderedMap<SectionId, true>(MAX_GONE)
   readonly #views: MemberViews
   readonly changes: Stream.Stream<MemberChange>
   readonly outside: Contract["outside"]
@@ -56,6 +63,11 @@ export class StoreMembers implements Contract {
     this.#membersById.set(this.#self.id, this.#self)
     this.#views = new MemberViews([this.#self], parts.joinGraceMs, parts.nowMs)
     this.changes = Stream.fromPubSub(parts.changes)
+    parts.transport.subscribe({ up: () => {}, down: (peer) => this.#onDisconnected(peer), unreachable: () => {} })
+  }
+
+  #onDisconnected({ boot, id, visitor }: Peer): void {
+    if (visitor === undefined) this.#disconnectedBoots.set(sectionId(id, boot), true)
   }
 
   // ---- updates from the store
@@ -94,7 +106,8 @@ export class StoreMembers implements Contract {
 
   #setMember(member: MemberRecord): void {
     const before = this.#membersById.get(member.id)
-    this.#membersById.set(member.id, member)
+    if (member.status === "dead" && !this.wasConnected(sectionOf(member))) this.#membersById.delete(member.id)
+    else this.#membersById.set(member.id, member)
     if (isGone(member.status)) this.#pruneGoneMembers()
     this.#publish(member, before)
   }
@@ -131,6 +144,10 @@ export class StoreMembers implements Contract {
   readonly member = (id: string): MemberRecord | undefined => this.#membersById.get(id)
 
   readonly everyone = (): ReadonlyArray<MemberRecord> => [...this.#membersById.values()]
+
+  readonly wasConnected = (section: SectionId): boolean =>
+    this.#disconnectedBoots.has(section) ||
+    this.#parts.transport.peers().some(({ boot, id }) => sectionId(id, boot) === section)
 
   readonly isProvedDead = (section: SectionId): boolean => this.#provedDeadBoots.has(section)
 
