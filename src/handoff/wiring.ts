@@ -25,7 +25,7 @@ export interface HandoffParts {
 
 export const makeHandoff = (core: Core, kinds: Kinds, replicaDuties: () => ReadonlyArray<Duty>): HandoffParts => {
   const { authority } = core.parts
-  const backend = authority === undefined ? moveOnGossip : moveOnStrictBackend(core, authority, kinds)
+  const backend = authority === undefined ? moveOnGossip(core) : moveOnStrictBackend(core, authority, kinds)
   const mover = new Mover(core, backend, kinds.exits)
   // The target registers its request handlers in its constructor, and nothing else refers to it.
   new MoveTarget(core, backend, mover.rejectedOffers)
