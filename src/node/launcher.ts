@@ -37,6 +37,8 @@ export interface Adopted {
    */
   readonly since: number
   readonly options: { readonly replace?: boolean | undefined }
+  /** Whether the sworm's placement lets every side of a network partition continue. */
+  readonly keepsAllSides: boolean
   /**
    * Unregisters the adopted name immediately. The returned effect waits until other nodes know that the name is free.
    */

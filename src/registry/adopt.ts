@@ -2,7 +2,7 @@
  * Adopted names are names for objects that already run, and that no supervisor has started. An adopted object may
  * handle messages. Its name is unregistered when its scope closes. If other nodes unregister the name earlier, because
  * this node seemed dead, the name is registered again. Without a lease or a quorum, the object begins no message, and an
- * adoption with `onLost` ends.
+ * adoption with `onLost` ends. On gossip, it also ends when its node loses most members (`lostContact.ts`).
  *
  * A node has one adoption of a name at a time, and a claim for the adopted name only while it has that adoption. So an
  * adoption accepts only the registration that it waits for, and is unregistered by a local write, which needs neither a
@@ -14,6 +14,7 @@ import type { AdoptedHandlers } from "../model/hosted/hostedSworm.ts"
 import type { Core } from "../node/core.ts"
 import type { Adopted } from "../node/launcher.ts"
 import { type RETRY, retrying, tryAgain } from "../node/retries.ts"
+import type { Placement } from "../Placement.ts"
 import { AdoptedProcess } from "../process/adoptedProcess.ts"
 import { type Claim, union } from "../protocol/rules/claims.ts"
 import type { RegistrationId } from "../protocol/rules/ids.ts"
@@ -67,7 +68,8 @@ export const adopt = (
   sworm: string,
   name: string,
   { lease, metadata, ...options }: AdoptOptions & ReplaceOptions,
-  handlers: AdoptedHandlers | undefined
+  handlers: AdoptedHandlers | undefined,
+  placement: Placement | undefined
 ): Effect.Effect<ProcessRef, RegisterError, Scope.Scope> =>
   Effect.uninterruptibleMask(Effect.fnUntraced(function* (interruptible) {
     const leaseMs = lease === undefined ? undefined : millisOfOption("lease", lease)
@@ -75,7 +77,7 @@ export const adopt = (
     // The registration is validated first, so that an invalid `adopt` doesn't remove the adoption that it would
     // replace.
     yield* checkData(registration, parts.core.parts.options.deltaBytes) ?? Effect.void
-    const adoption = new Adoption(parts, registration, options, handlers)
+    const adoption = new Adoption(parts, registration, options, handlers, placement)
     // The adoption gets a child scope, so that a failed adoption leaves no finalizer in the caller's scope.
     const scope = yield* Scope.fork(yield* Effect.scope)
     yield* Scope.addFinalizer(scope, withShutdownClock(Effect.suspend(() => adoption.end())))
@@ -98,6 +100,7 @@ class Adoption implements Adopted {
   readonly #process: AdoptedProcess | undefined
   readonly since: number
   readonly options: ReplaceOptions
+  readonly keepsAllSides: boolean
   readonly over = Latch.makeUnsafe(false)
   readonly settled = Latch.makeUnsafe(false)
   #status: "beginning" | "holding" | "restoring" | "over" = "beginning"
@@ -115,13 +118,20 @@ class Adoption implements Adopted {
    */
   #lostClaim: Claim | undefined
 
-  constructor(parts: AdoptingParts, registration: Registration, options: ReplaceOptions, handlers?: AdoptedHandlers) {
+  constructor(
+    parts: AdoptingParts,
+    registration: Registration,
+    options: ReplaceOptions,
+    handlers: AdoptedHandlers | undefined,
+    placement: Placement | undefined
+  ) {
     const { name, sworm } = this.#registration = registration
     const { directory, owner, processes, stamps, wallMs } = parts.core.parts
     // This adoption's timestamp must be later than that of the name's current holder, even if the holder's clock is
     // ahead.
     this.since = Math.max(stamps.next(wallMs()), (directory.view(sworm, name).claims[0]?.claim.continuity ?? 0) + 1)
     this.options = options
+    this.keepsAllSides = (placement ?? processes.hosted(sworm)?.placement)?.keepsAllSides === true
     this.#parts = parts
     this.#key = keyOf(sworm, name)
     const mayHandle = (): boolean => parts.core.quorum.mayServeAdoption(processes.hosted(sworm))
