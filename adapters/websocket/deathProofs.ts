@@ -8,13 +8,13 @@
  * removes its marker when another node of the same program gets its port, as happens under `bun --hot`.
  */
 import { Effect, type Scope } from "effect"
-import { existsSync, readlinkSync, unlinkSync, writeFileSync } from "node:fs"
+import { existsSync, unlinkSync, writeFileSync } from "node:fs"
 import { isIP } from "node:net"
 import process from "node:process"
 import type { DeathProofs } from "../../src/Transport.ts"
 import { orUndefined } from "../../src/util/orUndefined.ts"
 import { type Address, formatAddress } from "./address.ts"
-import { kernelBootId } from "./machineId.ts"
+import { networkNamespace } from "./machineId.ts"
 import { canBind, sharesPorts } from "./openPort.ts"
 
 interface DescribedPort extends Address {
@@ -36,12 +36,6 @@ const parsePort = (text: string): DescribedPort | undefined => {
   return port === undefined || isIP(host!) === 0
     ? undefined
     : { namespace: namespace!, marker: marker!, host: host!, port: Number(port) }
-}
-
-/** Identifies the kernel's boot and the network namespace, on Linux. */
-const ownNamespace = (): string | undefined => {
-  const bootId = kernelBootId()
-  return bootId === undefined ? undefined : orUndefined(() => `${bootId}/${readlinkSync("/proc/self/ns/net")}`)
 }
 
 interface PortHolder {
@@ -90,7 +84,7 @@ export const makeDeathProofs = Effect.fnUntraced(function* (
   bound: Address | undefined,
   flush: () => void
 ): Effect.fn.Return<DeathProofs, never, Scope.Scope> {
-  const [namespace, marker] = [ownNamespace(), crypto.randomUUID()]
+  const [namespace, marker] = [networkNamespace(), crypto.randomUUID()]
   let heldAddress = namespace !== undefined ? bound : undefined
   let description: string | undefined
   const removeOwnMarker = (): void => {

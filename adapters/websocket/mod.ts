@@ -26,7 +26,7 @@ import { programEnd } from "../internal/signals/programEnd.ts"
 import { checkAccess } from "./access.ts"
 import { type Address, advertised, formatAddress, isLoopback, parseAddress } from "./address.ts"
 import { makeDeathProofs } from "./deathProofs.ts"
-import { machineId } from "./machineId.ts"
+import { machineId, networkId } from "./machineId.ts"
 import { makeReadMemory } from "./memoryUsage.ts"
 import type { Secret } from "./secrets.ts"
 import { listen } from "./server.ts"
@@ -179,7 +179,8 @@ const make = Effect.fnUntraced(function* (
   const closeSockets = withShutdownClock(sockets.close)
   yield* Effect.addFinalizer(() => closeSockets)
   const isOnLoopback = server !== undefined && options.advertise === undefined && isLoopback(server.bound.host)
-  const transport = { ...yield* Relaying.make(node.id, sockets), machine: machineId(), isOnLoopback, deathProofs }
+  const location = { machine: machineId(), network: networkId(), isOnLoopback }
+  const transport = { ...yield* Relaying.make(node.id, sockets), ...location, deathProofs }
   const { discovery = Discovery.seeds(peersOfEnvironment() ?? []) } = options
   const self: Discovery.Self = {
     cluster: node.cluster,

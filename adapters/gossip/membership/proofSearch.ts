@@ -1,7 +1,7 @@
 /**
  * Looks for a proof that a dead member's program has ended. Such a member has no vote, and causes no wait. There are two
- * proofs: a refused connection between two nodes on loopback, and the abandoned port that the strict backends also use.
- * Any other refusal proves nothing, since a firewall or a sidecar can send it.
+ * proofs: a refused connection between two nodes on one loopback interface, and the abandoned port that the strict backends
+ * also use. Any other refusal proves nothing, since a firewall, a sidecar or a closed tunnel can cause it.
  */
 import { Effect, type Scope } from "effect"
 import type { MemberPorts } from "../../../src/membership/backend.ts"
@@ -20,7 +20,7 @@ import { DIAL_TIMEOUT_MS } from "./dialling.ts"
 const PAUSES_MS = [0, 50, 500, 5000]
 
 export interface ProofSearchParts {
-  readonly transport: Pick<Transport, "connect" | "deathProofs" | "isOnLoopback">
+  readonly transport: Pick<Transport, "connect" | "deathProofs" | "isOnLoopback" | "network">
   readonly member: (id: string) => MemberRecord | undefined
   readonly onProof: (member: MemberRecord) => void
 }
@@ -33,7 +33,8 @@ export const makeProofSearch = Effect.fnUntraced(function* (
   { member: memberOf, onProof, transport }: ProofSearchParts
 ): Effect.fn.Return<ProofSearch, never, Scope.Scope> {
   const fork = yield* forkInScope
-  const { deathProofs, isOnLoopback = false } = transport
+  const { deathProofs, isOnLoopback = false, network = "" } = transport
+  const loopback = isOnLoopback ? network : undefined
   const ports = new Map<SectionId, PortDescription>()
 
   const isRefused = (address: string): Effect.Effect<boolean> =>
@@ -44,7 +45,7 @@ export const makeProofSearch = Effect.fnUntraced(function* (
 
   const hasEnded = Effect.fnUntraced(function* (address: string, port: PortDescription) {
     // The dial comes first, since the other proof binds the port for a moment, which a restarting node may need.
-    if (isOnLoopback && port.isOnLoopback && (yield* isRefused(address))) return true
+    if (loopback !== undefined && port.loopback === loopback && (yield* isRefused(address))) return true
     return deathProofs !== undefined && port.text !== undefined && (yield* deathProofs.isAbandoned(port.text))
   })
 
@@ -67,9 +68,9 @@ export const makeProofSearch = Effect.fnUntraced(function* (
   })
 
   return {
-    describeOwn: () => ({ isOnLoopback, text: deathProofs?.describePort() }),
+    describeOwn: () => ({ loopback, text: deathProofs?.describePort() }),
     learn: (section, port) => {
-      if (ports.has(section) || !(port.isOnLoopback || port.text !== undefined)) return
+      if (ports.has(section) || (port.loopback === undefined && port.text === undefined)) return
       for (const known of ports.keys()) {
         const member = memberOf(nodeOf(known))
         if (member === undefined || sectionOf(member) !== known) ports.delete(known)

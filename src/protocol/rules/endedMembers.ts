@@ -6,7 +6,8 @@ import type { MemberRecord } from "./members.ts"
 
 /** The facts about a node's port with which another node can prove that node's death. */
 export interface PortDescription {
-  readonly isOnLoopback: boolean
+  /** The network on whose loopback interface the node listens, or `undefined` if the node listens elsewhere. */
+  readonly loopback: string | undefined
   /** The input of `DeathProofs.isAbandoned`, if the node has one. */
   readonly text: string | undefined
 }

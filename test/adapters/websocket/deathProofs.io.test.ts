@@ -1,9 +1,13 @@
 import { expect, it } from "@effect/vitest"
 import { Effect, Exit, Scope } from "effect"
 import { makeDeathProofs } from "../../../adapters/websocket/deathProofs.ts"
+import * as WebSocketTransport from "../../../adapters/websocket/mod.ts"
+import { Transport } from "../../../src/Transport.ts"
+import { readFileSync, readlinkSync } from "node:fs"
 import { type AddressInfo, createServer } from "node:net"
 import process from "node:process"
 import { describe } from "vitest"
+import { needing, onLinux } from "../../support/needs.ts"
 
 const start = Effect.gen(function* () {
   const server = yield* Effect.acquireRelease(
@@ -60,3 +64,13 @@ it.live("A transport writes its queued frames if the program exits, until the tr
     exit()
     expect(flushes).toBe(1)
   }))
+
+needing(onLinux).live(
+  "A node names its kernel and network namespace, which differ at the ends of a tunnel",
+  () =>
+    Effect.gen(function* () {
+      const { network } = yield* Effect.provide(Transport, WebSocketTransport.layer({ listen: "127.0.0.1:0" }))
+      expect(network).toContain(readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim())
+      expect(network).toContain(readlinkSync("/proc/self/ns/net"))
+    })
+)

@@ -57,7 +57,7 @@ const standing = fields({
   isEstablished: flag,
   machine: count
 })
-const port = maybe(fields({ isOnLoopback: flag, text: maybe(text) }))
+const port = maybe(fields({ loopback: maybe(text), text: maybe(text) }))
 
 export const report: WireFormat<VoterReport> = fields({
   list: fields({ version: count, ...seats, promised: maybe(ballot), proposal: maybe(fields({ ballot, ...seats })) }),

@@ -230,6 +230,13 @@ describe("a proved death", { timeout: TIMEOUT_MS }, () => {
       })
   )
 
+  it("is not concluded from a refusal on the loopback of another network, which a closed tunnel also causes", () =>
+    TestCluster.run(Live, { nodes: [] }, function* (cluster) {
+      yield* startWith(cluster, "ab", (node) => ({ isOnLoopback: true, network: node }))
+      yield* Effect.andThen(cluster.kill("a"), cluster.advance("30 seconds"))
+      expect(yield* cluster.on("b", deadVoters)).toEqual(["a"])
+    }))
+
   it.each(variants(["etcd", "postgres"] as const))(
     "causes no wait on %s",
     (backend) =>
