@@ -58,6 +58,11 @@ export class EtcdHistory {
     this.#ask = ask
   }
 
+  /** Whether the endpoints may belong to different clusters, and the client has yet to choose one. */
+  get isUndecided(): boolean {
+    return this.#seen === undefined && this.#endpoints.length > 1
+  }
+
   /**
    * Call this before a request is sent, and the returned function with the position of its response. Only the revision of a
    * linearizable request proves anything, since a member that lags reports its own revision for other requests.

@@ -34,7 +34,7 @@ export const makeService = (session: Session, limits: WatchLimits): EtcdClient =
       decode: M.decodeRange,
       needsLeader: options?.serializable !== true,
       isLinearizable: options?.serializable !== true,
-      probe: (serializable) => M.encodeRange(keys, { limit: 1, keysOnly: true, serializable })
+      probe: () => M.encodeRange(keys, { limit: 1, keysOnly: true })
     })
   return {
     range,

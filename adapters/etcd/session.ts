@@ -59,8 +59,21 @@ export interface Request<A> {
   readonly needsLeader?: boolean
   /** Whether the response must reflect all earlier writes, whichever member sends it. Default `false`. */
   readonly isLinearizable?: boolean
-  /** Returns the body of a cheap read that the user is allowed to make, with which endpoints can be compared. */
-  readonly probe?: (serializable: boolean) => unknown
+  /** Returns the body of a cheap, linearizable read that the user is allowed to make, with which endpoints can be compared. */
+  readonly probe?: () => unknown
+}
+
+/**
+ * An empty transaction reports a member's position. It names no key, so every user may send it, unlike a request for the
+ * status. The member responds from its own data, even without a leader.
+ */
+const POSITION_REQUEST: Request<unknown> = {
+  operation: "compare the endpoints",
+  path: "/v3/kv/txn",
+  body: {},
+  decode: decodeNothing,
+  isRepeatable: true,
+  needsLeader: false
 }
 
 export interface WatchConnection {
@@ -252,7 +265,19 @@ export class Session {
     }
   }
 
+  /**
+   * The client chooses its cluster before its first write. A write would otherwise stay behind in a cluster that the client
+   * rejects, and its outcome would be unknown if the choice failed.
+   */
   #attempt<A>(endpoint: string, request: Request<A>): Effect.Effect<A, EtcdError> {
+    if (request.isRepeatable || !this.#history.isUndecided) return this.#exchangeAndCheck(endpoint, request)
+    return Effect.flatMap(
+      this.#exchangeAndCheck(endpoint, { ...POSITION_REQUEST, operation: request.operation }),
+      () => this.#exchangeAndCheck(endpoint, request)
+    )
+  }
+
+  #exchangeAndCheck<A>(endpoint: string, request: Request<A>): Effect.Effect<A, EtcdError> {
     const info = { operation: request.operation, endpoint, isRepeatable: request.isRepeatable }
     const check = this.#history.expect(endpoint, request.isLinearizable === true)
     return Effect.flatMap(this.#exchange(endpoint, request), ([result, position]) => {
@@ -302,21 +327,10 @@ export class Session {
     )
   }
 
-  /**
-   * Asks an endpoint for its position. A read is preferred to the status, which may lag, and which a proxy or
-   * etcd's permissions may deny.
-   */
+  /** Asks an endpoint for its position. Only a read of keys can be linearizable, so that needs an earlier read as its model. */
   #askPosition(endpoint: string, isLinearizable: boolean): Effect.Effect<Position | undefined> {
-    const call = this.#probe === undefined
-      ? { path: "/v3/maintenance/status", body: {} }
-      : { path: "/v3/kv/range", body: this.#probe(!isLinearizable) }
-    const request = {
-      ...call,
-      operation: "compare the endpoints",
-      decode: decodeNothing,
-      isRepeatable: true,
-      needsLeader: isLinearizable
-    }
+    const read = isLinearizable && this.#probe !== undefined ? { path: "/v3/kv/range", body: this.#probe() } : {}
+    const request = { ...POSITION_REQUEST, ...read, needsLeader: isLinearizable }
     return Effect.match(this.#exchange(endpoint, request), {
       onFailure: () => undefined,
       onSuccess: ([, position]) => position

@@ -311,7 +311,9 @@ export const needsSpace = (path: string, body: unknown): boolean =>
 
 /** Whether the request needs a leader. */
 export const needsLeader = (path: string, body: unknown): boolean =>
-  path !== "/v3/maintenance/status" && !(path === "/v3/kv/range" && readRange(body).serializable)
+  path === "/v3/kv/txn"
+    ? [...readTxn(body).success, ...readTxn(body).failure].some((step) => step.request_range?.serializable !== true)
+    : path !== "/v3/maintenance/status" && !(path === "/v3/kv/range" && readRange(body).serializable)
 
 export interface WatchRange {
   readonly keyRange: KeyRange

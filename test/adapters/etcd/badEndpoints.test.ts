@@ -70,14 +70,22 @@ for (const [title, response, reason] of rejections) {
 }
 
 describe("a write", () => {
+  /** The client has chosen its cluster, so the write is its next request. */
+  const openBeforeFailure = Effect.fnUntraced(function* (response: Response) {
+    const members = threeMembers()
+    const client = yield* clientOf(members)
+    yield* client.get("a")
+    members[0].override = response
+    return { client, members }
+  })
+
   for (const [title, response] of rejections.filter(([, response]) => response !== stranger)) {
     itVirtual(
       `is sent to the next endpoint after ${title}, which proves that it had no effect`,
       () =>
         Effect.gen(function* () {
-          const members = threeMembers()
-          members[0].override = response
-          const { revision } = yield* logged((yield* clientOf(members)).put("a", "1")).effect
+          const { client, members } = yield* openBeforeFailure(response)
+          const { revision } = yield* logged(client.put("a", "1")).effect
           assert.strictEqual(revision, 101)
           assert.deepStrictEqual(members.map(({ putCount }) => putCount), [1, 1, 0])
         })
@@ -95,9 +103,7 @@ describe("a write", () => {
       `is never resent after ${title}, but the next write uses another endpoint`,
       () =>
         Effect.gen(function* () {
-          const members = threeMembers()
-          members[0].override = response
-          const client = yield* clientOf(members)
+          const { client, members } = yield* openBeforeFailure(response)
           const { effect, lines } = logged(client.put("a", "1"))
           yield* fails(effect, reason, true)
           assert.deepStrictEqual(members.map(({ putCount }) => putCount), [1, 0, 0])

@@ -4,6 +4,7 @@ import { Effect } from "effect"
 import { make } from "../../../adapters/etcd/client.ts"
 import { certificates, withOpenssl } from "../../support/certificates.ts"
 import { needing } from "../../support/needs.ts"
+import { administer } from "./administer.ts"
 import { issue } from "./issue.ts"
 import { planServers, startAll, startServers, withEtcd } from "./servers.ts"
 import { namesOf, Tab, TabsCluster } from "./tabs.ts"
@@ -64,6 +65,23 @@ needing(withEtcd).describe("if the first member restarts empty, as a cluster of 
       assert.deepStrictEqual(yield* a.callAll("Add", names), all(3))
       assert.sameMembers(cluster.starts.map(({ name }) => name).filter((name) => names.includes(name)), [...names])
       for (const node of [a, b, c]) node.assertNotLogged(/has lost (writes|its lease)/)
+    }))
+})
+
+needing(withEtcd).describe("with a user who may access no key,", () => {
+  it.live("a client chooses its cluster, although the members advertise other addresses", () =>
+    Effect.gen(function* () {
+      const { endpoints } = yield* startServers()
+      const [endpoint = ""] = endpoints
+      for (const name of ["root", "nobody"]) yield* administer(endpoint, "/v3/auth/user/add", { name, password: name })
+      yield* administer(endpoint, "/v3/auth/user/grant", { user: "root", role: "root" })
+      yield* administer(endpoint, "/v3/auth/enable", {})
+      const client = yield* make({
+        endpoints: [endpoint, endpoint.replace("127.0.0.1", "localhost")],
+        auth: { user: "nobody", password: "nobody" },
+        requestTimeout: "30 seconds"
+      })
+      assert.strictEqual((yield* client.grant(60)).ttlSeconds, 60)
     }))
 })
 

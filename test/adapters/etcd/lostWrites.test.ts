@@ -193,6 +193,31 @@ describe("a new client", () => {
       })
   )
 
+  itLogging(
+    "can begin with a write, although its user may see neither the status nor the members",
+    (lines) =>
+      Effect.gen(function* () {
+        const members = threeMembers()
+        for (const member of members) member.deniedPaths = ["/v3/maintenance/status", "/v3/cluster/member/list"]
+        assert.strictEqual((yield* (yield* open(members)).client.grant(5)).id, "1")
+        assert.deepStrictEqual(lines, [])
+      })
+  )
+
+  itLogging("writes nothing before it has chosen its cluster", () =>
+    Effect.gen(function* () {
+      const members = threeMembers()
+      members[0].cluster = emptyCluster()
+      members[1].override = members[2].override = down
+      const { client } = yield* open(members)
+      const error = yield* Effect.flip(client.put("a", "1"))
+      assert.match(error.message, MINORITY)
+      assert.isFalse(error.isUnknown)
+      members[1].override = members[2].override = undefined
+      assert.strictEqual((yield* client.put("a", "1")).revision, 101)
+      assert.strictEqual(members[0].putCount, 0)
+    }))
+
   itLogging("uses neither of two endpoints that belong to different clusters", () =>
     Effect.gen(function* () {
       const [first, second] = threeMembers()

@@ -69,6 +69,7 @@ describe("an etcd client during a fault", () => {
   it.effect("that loses a response: the write has happened, and its outcome is unknown to the client", () =>
     Effect.gen(function* () {
       const { client, memory } = yield* open({ retryFor: "1 minute", endpoints: two })
+      yield* client.get("a")
       yield* memory.fault("answerLost")
       const error = yield* fails(client.put("a", "1"), "Unreachable", true)
       assert.match(error.message, /may have been done/)

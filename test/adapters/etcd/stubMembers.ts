@@ -24,6 +24,8 @@ export class StubMember {
   /** The number of revisions that this member lacks in responses from its own data. */
   lag = 0
   hasLeader = true
+  /** The paths that the client's user may not request. */
+  deniedPaths: ReadonlyArray<string> = []
   /** The paths of the requests that this member has received. */
   readonly paths: Array<string> = []
 
@@ -39,11 +41,16 @@ export class StubMember {
   respond({ body, headers, path }: Call): Response {
     this.paths.push(path)
     if (this.override !== undefined) return this.override
+    if (this.deniedPaths.includes(path)) {
+      return Effect.fail({ _tag: "Refused", status: 403, code: 7, detail: "etcdserver: permission denied" })
+    }
     if (!this.hasLeader && headers["grpc-metadata-hasleader"] === "true") {
       return Effect.fail({ _tag: "Refused", status: 503, code: 14, detail: "etcdserver: no leader" })
     }
     if (path === "/v3/kv/put") this.cluster.revision++
-    const isLinearizable = path.startsWith("/v3/kv/") && (body as { serializable?: boolean }).serializable !== true
+    const { serializable, success } = body as { serializable?: boolean; success?: unknown }
+    const isEmptyTransaction = path === "/v3/kv/txn" && success === undefined
+    const isLinearizable = path.startsWith("/v3/kv/") && serializable !== true && !isEmptyTransaction
     const revision = this.cluster.revision - (isLinearizable ? 0 : this.lag)
     const header = { cluster_id: this.cluster.id, revision: String(revision) }
     if (path === "/v3/lease/keepalive") return Effect.succeed({ result: { header, ID: "1", TTL: "5" } })
