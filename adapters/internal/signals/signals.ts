@@ -16,14 +16,19 @@ interface ClosingNode {
   readonly close: (signal: EndSignal) => Promise<void>
 }
 
+const hasTerminal = (): boolean => process.stdout.isTTY || process.stderr.isTTY
+
+/** Deno and Bun keep ignoring a signal that `nohup` has ignored, whereas Node resets all signals when it starts. */
+const obeysNohup = (): boolean => "Deno" in globalThis || "Bun" in globalThis
+
 /**
- * Returns the signals that ask this program to end. Windows has no SIGTERM. SIGHUP counts only if the output is a
- * terminal: `nohup` redirects the output and ignores the signal, and a listener would undo that.
+ * Returns the signals that ask this program to end. Windows has no SIGTERM. A program without a terminal may run under
+ * `nohup`, whose effect a listener for SIGHUP would undo.
  */
 const endSignals = (): ReadonlyArray<EndSignal> =>
   process.platform === "win32"
     ? ["SIGINT"]
-    : process.stdout.isTTY || process.stderr.isTTY
+    : hasTerminal() || !obeysNohup()
     ? ["SIGTERM", "SIGINT", "SIGHUP"]
     : ["SIGTERM", "SIGINT"]
 
@@ -94,8 +99,10 @@ const deferUncaughtErrors = (): void => {
 
 /** Closes the nodes, and then exits. An application that listens for the signal has to exit by itself. */
 const closeAll = async (signal: EndSignal): Promise<void> => {
+  // A service without a terminal commonly listens for SIGHUP to reload its settings, and then has to keep running.
+  const mayMeanReload = signal === "SIGHUP" && !hasTerminal()
   const closeEach = (rule: ClosingRule): Promise<ReadonlyArray<PromiseSettledResult<void>>> => {
-    const closing = [...nodes].filter((node) => node.rule === rule)
+    const closing = [...nodes].filter((node) => (mayMeanReload ? "unless handled" : node.rule) === rule)
     if (closing.length > 0) firstSignalAtMs ??= performance.now()
     return Promise.allSettled(closing.map(({ close }) => close(signal)))
   }

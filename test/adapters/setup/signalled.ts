@@ -20,7 +20,7 @@ const App = Layer.provideMerge(Live, Setup.layerWithoutDatabase(options))
 const begin = Effect.gen(function* () {
   yield* (yield* Membership.Membership).awaitSynced
   yield* (yield* Counters).ensure(Counter, "one", {}).Add()
-  record(`ready ${process.pid} with ${process.listenerCount("SIGHUP")} listeners for SIGHUP`)
+  record(`ready ${process.pid}`)
 })
 const serve = Effect.andThen(begin, Effect.never)
 const start = async (signals?: boolean) => {
@@ -49,6 +49,11 @@ const ways: Readonly<Record<string, () => unknown>> = {
     return node
   },
   "Setup.runMain": () => Setup.runMain(Effect.provide(serve, App)),
+  "a listener that reloads": () => {
+    // The delay gives a wrong shutdown the time to show.
+    process.on("SIGHUP", () => void setTimeout(() => record("reloaded"), 200))
+    Setup.runMain(Effect.provide(serve, App))
+  },
   "Effect's runMain": () => NodeRuntime.runMain(Effect.provide(serve, App)),
   "runPromise": () => Effect.runPromise(Effect.provide(serve, App)),
   "an effect that fails": () => {

@@ -22,8 +22,8 @@ const PROGRAM = fileURLToPath(new URL("signalled.ts", import.meta.url))
 type Launch = (command: ReadonlyArray<string>) => ReadonlyArray<string>
 
 /** `script` gives the program a terminal, which closes when `script` is killed. */
-const inTerminal = (prefix = "", suffix = ""): Launch => (command) => {
-  const line = `exec ${prefix} ${command.map((word) => JSON.stringify(word)).join(" ")} ${suffix}`
+const inTerminal: Launch = (command) => {
+  const line = `exec ${command.map((word) => JSON.stringify(word)).join(" ")}`
   return ["script", "--quiet", "--command", line, "/dev/null"]
 }
 
@@ -112,14 +112,43 @@ describe("a terminal that closes", () => {
   const { it } = needing(onLinux, { isMet: hasScript, otherwise: "needs the command script" })
   for (const way of ["start", "Setup.runMain", "Effect's runMain"]) {
     it(`ends a program with ${way} after the handoff`, async () => {
-      const { closeTerminal, expectHandoff } = await startPair(way, inTerminal())
+      const { closeTerminal, expectHandoff } = await startPair(way, inTerminal)
       closeTerminal()
       await expectHandoff()
     })
   }
+})
 
-  it("is left to nohup", async () => {
-    const { progress } = await startPair("start", inTerminal("nohup", "> /dev/null"))
-    expect(progress()).toContain("0 listeners for SIGHUP")
+describe("SIGHUP without a terminal", () => {
+  const { it } = needing(onLinux)
+  const underNohup: Launch = (command) => ["nohup", ...command]
+
+  if (currentRuntimeName === "node") {
+    for (const [way, code] of [["start", 0], ["Setup.runMain", 0], ["runPromise", 129]] as const) {
+      it(`ends a program with ${way} after the handoff, even under nohup`, async () => {
+        const { ended, expectHandoff, signal } = await startPair(way, underNohup)
+        signal("SIGHUP")
+        expect(await ended).toBe(code)
+        await expectHandoff()
+      })
+    }
+  } else {
+    it("is left to nohup", async () => {
+      const { ended, signal } = await startPair("runPromise", underNohup)
+      signal("SIGHUP")
+      signal("SIGTERM")
+      // The exit code names the signal that has begun the shutdown.
+      expect(await ended).toBe(143)
+    })
+  }
+
+  it("is left to the program's own listener, even with Setup.runMain", async () => {
+    const { ended, expectHandoff, progress, recorded, signal } = await startPair("a listener that reloads")
+    signal("SIGHUP")
+    await recorded("reloaded")
+    expect(progress()).not.toContain("Moved")
+    signal("SIGTERM")
+    expect(await ended).toBe(0)
+    await expectHandoff()
   })
 })
