@@ -1,5 +1,6 @@
 /**
- * The variant without a database. Its counters survive a deploy and the crash of a node, but not the loss of all nodes.
+ * The variant without a database. Its counters survive the crash of a node, and a deploy that replaces one node at a time.
+ * They are lost if all nodes stop together, as in a deploy with Docker Compose.
  *
  *     node examples/deploy/gossip.ts
  *     curl -X POST http://127.0.0.1:8080/counters/visits

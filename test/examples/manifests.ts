@@ -1,5 +1,6 @@
 /** The manifests of docs/deploy.md, parsed. */
-import type { IDeployment } from "kubernetes-models/apps/v1"
+import type { IDeployment, IStatefulSet } from "kubernetes-models/apps/v1"
+import type { IPodDisruptionBudget } from "kubernetes-models/policy/v1"
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
 import { parse, parseAllDocuments } from "yaml"
@@ -16,12 +17,9 @@ export const blocks = (language: string, name = "deploy"): ReadonlyArray<string>
   )
 
 const isCompose = (text: string): boolean => text.startsWith("# compose")
-const isVariables = (text: string): boolean => text.startsWith("- name:")
 
 /** The objects for Kubernetes. */
-export const manifests = blocks("yaml").filter((text) => !isCompose(text) && !isVariables(text)).flatMap((
-  text
-) =>
+export const manifests = blocks("yaml").filter((text) => !isCompose(text)).flatMap((text) =>
   parseAllDocuments(text).map((document) => {
     if (document.errors.length > 0) throw document.errors[0]!
     return document.toJS() as { readonly kind: string }
@@ -42,11 +40,11 @@ export const container = pod.containers[0]!
 /** The folder in which the container finds its certificates. */
 export const tlsFolder: string = container.volumeMounts![0]!.mountPath
 
-/** The container without a database, whose variables the page describes as a change to those of `container`. */
-export const gossipContainer: typeof container = {
-  ...container,
-  env: [...container.env!.filter(({ name }) => name !== "DATABASE_URL"), ...parse(blocks("yaml").find(isVariables)!)]
-}
+/** The workload without a database. */
+export const statefulSet = manifests.find((one): one is IStatefulSet => one.kind === "StatefulSet")!.spec!
+export const gossipContainer = statefulSet.template.spec!.containers[0]!
+
+export const budget = manifests.find((one): one is IPodDisruptionBudget => one.kind === "PodDisruptionBudget")!.spec!
 
 /** The program's service in Docker Compose. */
 export const compose: {

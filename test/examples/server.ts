@@ -39,6 +39,8 @@ export class Server {
   static readonly runtime: RuntimeName = currentRuntimeName
   /** A subclass can replace the arguments that precede the script, such as Deno's permissions. */
   static readonly flags: ReadonlyArray<string> | undefined = undefined
+  /** A subclass can name a command that replaces itself with the runtime, such as `unshare`. */
+  static readonly via: ReadonlyArray<string> = []
   readonly #child: ChildProcess
   /** Output so far. */
   output = ""
@@ -49,11 +51,9 @@ export class Server {
   constructor(...command: readonly [env: Readonly<Record<string, string>>, ...Command] | Command) {
     const [env, script, ...args] = isCommand(command) ? [{}, ...command] as const : command
     const runtime = findRuntime(new.target.runtime)!
-    const [path, { flags }] = [resolve(root, "examples", script), new.target]
-    this.#child = spawn(runtime.command, flags ? [...flags, path, ...args] : runtime.argsFor(path, args), {
-      cwd: root,
-      env: { ...process.env, ...env }
-    })
+    const [path, { flags, via }] = [resolve(root, "examples", script), new.target]
+    const words = [...via, runtime.command, ...flags ? [...flags, path, ...args] : runtime.argsFor(path, args)]
+    this.#child = spawn(words[0]!, words.slice(1), { cwd: root, env: { ...process.env, ...env } })
     for (const stream of [this.#child.stdout, this.#child.stderr]) {
       stream?.on("data", (data: Uint8Array) => this.output += String(data))
     }

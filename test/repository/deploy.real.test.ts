@@ -1,6 +1,6 @@
 // Nightly only.
 // The manifests of docs/deploy.md match their schemas, and fit the programs in examples/deploy.
-import { Deployment } from "kubernetes-models/apps/v1"
+import { Deployment, StatefulSet } from "kubernetes-models/apps/v1"
 import { PodDisruptionBudget } from "kubernetes-models/policy/v1"
 import { Service } from "kubernetes-models/v1"
 import { basename, dirname } from "node:path"
@@ -17,11 +17,12 @@ import {
   manifests,
   page,
   pod,
+  statefulSet,
   tlsFolder
 } from "../examples/manifests.ts"
 import { freePort, Server, until } from "../examples/server.ts"
 
-const kinds = { Deployment, PodDisruptionBudget, Service }
+const kinds = { Deployment, PodDisruptionBudget, Service, StatefulSet }
 const [unit = "", unitVariables = ""] = blocks("ini")
 const ofKubernetes = Object.fromEntries(container.env!.map(({ name, value }) => [name, value]))
 
@@ -92,9 +93,17 @@ describe("docs/deploy.md", () => {
     expect(textOf("security")).toContain(`subjectAltName=DNS:${ofKubernetes["SWORM_TLS_NAME"]}'`)
   })
 
+  it("gives the StatefulSet the pods of the Deployment, apart from their backend and the spread of versions", () => {
+    const { matchLabelKeys: _, ...spread } = pod.topologySpreadConstraints![0]!
+    const env = [...gossipContainer.env!.slice(0, 2), ...container.env!.filter(({ name }) => name !== "DATABASE_URL")]
+    const spec = { ...pod, topologySpreadConstraints: [spread], containers: [{ ...container, env }] }
+    expect(statefulSet.template).toEqual({ ...deployment.template, spec })
+  })
+
   it("has variables for gossip that match the number of pods, and name the headless service", () => {
-    expect(gossipContainer.env).toContainEqual({ name: "SWORM_EXPECT", value: `${deployment.replicas}` })
+    expect(gossipContainer.env).toContainEqual({ name: "SWORM_EXPECT", value: `${statefulSet.replicas}` })
     const [name] = gossipContainer.env!.find(({ name }) => name === "PEERS_DNS")!.value!.split(".")
+    expect(statefulSet.serviceName).toBe(name)
     const spec = expect.objectContaining({ clusterIP: "None", publishNotReadyAddresses: true })
     expect(manifests).toContainEqual(expect.objectContaining({ metadata: { name }, spec }))
   })

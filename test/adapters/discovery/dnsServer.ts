@@ -61,12 +61,13 @@ export class DnsServer {
   }
 }
 
-export const startDns: Effect.Effect<
-  { readonly server: DnsServer; readonly servers: ReadonlyArray<string> },
-  never,
-  Scope.Scope
-> = Effect
-  .gen(function* () {
+interface StartedDns {
+  readonly server: DnsServer
+  readonly servers: ReadonlyArray<string>
+}
+
+export const startDnsAt = (host: string, wantedPort: number): Effect.Effect<StartedDns, never, Scope.Scope> =>
+  Effect.gen(function* () {
     const server = new DnsServer()
     const tcp = createServer((socket) => {
       socket.on("error", () => {})
@@ -77,7 +78,7 @@ export const startDns: Effect.Effect<
       })
     })
     yield* Effect.acquireRelease(
-      Effect.callback<void>((resume) => void tcp.listen(0, "127.0.0.1", () => resume(Effect.void))),
+      Effect.callback<void>((resume) => void tcp.listen(wantedPort, host, () => resume(Effect.void))),
       () => Effect.sync(() => void tcp.close())
     )
     const { port } = tcp.address() as AddressInfo
@@ -92,8 +93,10 @@ export const startDns: Effect.Effect<
       udp.send(answer.length > UDP_BYTES ? answer.subarray(0, question.length) : answer, from.port, from.address)
     })
     yield* Effect.acquireRelease(
-      Effect.callback<void>((resume) => void udp.bind(port, "127.0.0.1", () => resume(Effect.void))),
+      Effect.callback<void>((resume) => void udp.bind(port, host, () => resume(Effect.void))),
       () => Effect.sync(() => void udp.close())
     )
-    return { server, servers: [`127.0.0.1:${port}`] }
+    return { server, servers: [`${host}:${port}`] }
   })
+
+export const startDns: Effect.Effect<StartedDns, never, Scope.Scope> = startDnsAt("127.0.0.1", 0)
