@@ -7,7 +7,6 @@ import { readFileSync, readlinkSync } from "node:fs"
 import { type AddressInfo, createServer } from "node:net"
 import process from "node:process"
 import { describe } from "vitest"
-import { needing, onLinux } from "../../support/needs.ts"
 
 const start = Effect.gen(function* () {
   const server = yield* Effect.acquireRelease(
@@ -65,7 +64,7 @@ it.live("A transport writes its queued frames if the program exits, until the tr
     expect(flushes).toBe(1)
   }))
 
-needing(onLinux).live(
+it.live(
   "A node names its kernel and network namespace, which differ at the ends of a tunnel",
   () =>
     Effect.gen(function* () {
