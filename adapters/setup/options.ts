@@ -97,7 +97,7 @@ export type ClusterOptions = Omit<
 export interface SetupStartOptions extends SetupOptions {
   /**
    * Whether SIGTERM, SIGINT and a closed terminal shut the node down. With `true`, they do so even if your program has
-   * its own listener for the signal, which then has to exit. On Node, SIGHUP without a terminal also shuts the node down,
+   * its own listener for the signal, which then has to exit. On Node and Deno, SIGHUP without a terminal also shuts the node down,
    * but never if your program listens for it. Default: only if your program has no such listener.
    */
   readonly signals?: boolean | undefined

@@ -18,8 +18,8 @@ interface ClosingNode {
 
 const hasTerminal = (): boolean => process.stdout.isTTY || process.stderr.isTTY
 
-/** Deno and Bun keep ignoring a signal that `nohup` has ignored, whereas Node resets all signals when it starts. */
-const obeysNohup = (): boolean => "Deno" in globalThis || "Bun" in globalThis
+/** Node resets an ignored SIGHUP when it starts, and Deno does so once the program listens for SIGTERM. */
+const obeysNohup = (): boolean => "Bun" in globalThis
 
 /**
  * Returns the signals that ask this program to end. Windows has no SIGTERM. A program without a terminal may run under

@@ -52,7 +52,7 @@ const ways: Readonly<Record<string, () => unknown>> = {
   "a listener that reloads": () => {
     // The delay gives a wrong shutdown the time to show.
     process.on("SIGHUP", () => void setTimeout(() => record("reloaded"), 200))
-    Setup.runMain(Effect.provide(serve, App))
+    Setup.runMain(Effect.provide(Effect.onInterrupt(serve, () => Effect.sync(() => record("interrupted"))), App))
   },
   "Effect's runMain": () => NodeRuntime.runMain(Effect.provide(serve, App)),
   "runPromise": () => Effect.runPromise(Effect.provide(serve, App)),

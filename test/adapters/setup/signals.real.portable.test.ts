@@ -123,7 +123,7 @@ describe("SIGHUP without a terminal", () => {
   const { it } = needing(onLinux)
   const underNohup: Launch = (command) => ["nohup", ...command]
 
-  if (currentRuntimeName === "node") {
+  if (currentRuntimeName !== "bun") {
     for (const [way, code] of [["start", 0], ["Setup.runMain", 0], ["runPromise", 129]] as const) {
       it(`ends a program with ${way} after the handoff, even under nohup`, async () => {
         const { ended, expectHandoff, signal } = await startPair(way, underNohup)
@@ -146,7 +146,7 @@ describe("SIGHUP without a terminal", () => {
     const { ended, expectHandoff, progress, recorded, signal } = await startPair("a listener that reloads")
     signal("SIGHUP")
     await recorded("reloaded")
-    expect(progress()).not.toContain("Moved")
+    expect(progress()).not.toContain("interrupted")
     signal("SIGTERM")
     expect(await ended).toBe(0)
     await expectHandoff()
