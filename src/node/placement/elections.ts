@@ -193,8 +193,10 @@ export class Elections {
   /** Proposes a change if other seats are wanted, or completes a proposal that another node has abandoned. */
   review(sworm: string): void {
     const { fork, members, nowMs, stopWithinMs } = this.#parts
-    if (this.#ruleOf(sworm) === undefined || !members.self().synced) return
+    if (this.#ruleOf(sworm) === undefined) return
     const electorate = this.of(sworm)
+    electorate.noteAssembly()
+    if (!members.self().synced) return
     const campaign = this.#campaigns.getOrInsertComputed(
       electorate,
       (): Campaign => ({ need: undefined, attempt: "none" })

@@ -6,7 +6,7 @@ import type { Members } from "../../membership/backend.ts"
 import { sectionOf } from "../../membership/memberViews.ts"
 import type { VoterReport } from "../../messaging/requests/messages/voters.ts"
 import { bootOf, nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
-import type { SplitRule } from "../../protocol/rules/majority.ts"
+import { majority, type SplitRule } from "../../protocol/rules/majority.ts"
 import type { MemberRecord } from "../../protocol/rules/members.ts"
 import type { Standing } from "../../protocol/rules/nextSeats.ts"
 import {
@@ -63,6 +63,7 @@ export class Electorate {
   /** The members with a seat that other nodes have reported as expired. */
   #expired: ReadonlySet<SectionId> = new Set()
   readonly #attendance = new Map<SectionId, Attendance>()
+  readonly #assembled = new Map<SectionId, "founder" | "other">()
   /**
    * The time until which this node may run processes. A change of the voters doesn't shorten it, since the node might
    * just as well have missed that change. Its contact with the new voters therefore has time to begin.
@@ -159,10 +160,29 @@ export class Electorate {
     return notEnded().some(({ id }) => id === member.id) ? "mayRun" : "crashed"
   }
 
-  /** Returns the nodes whose absence counts against a side. If none of the voters is left, these are the founders. */
-  counted(voters: VoterSet = this.voters): VoterSet {
-    const running = voters.filter((voter) => this.fateOf(voter) === "mayRun")
-    return running.length > 0 ? running : this.#parts.notEnded().map(sectionOf).filter(this.#parts.isFounder)
+  /** Returns the nodes whose absence counts against a side: the voters, or if none of them is left, the assembly. */
+  counted(): VoterSet {
+    const running = this.voters.filter((voter) => this.fateOf(voter) === "mayRun")
+    return running.length > 0 ? running : this.#assembly().voters
+  }
+
+  /** Remembers the living members while the sworm has no voters, since they may choose some once they are cut off. */
+  noteAssembly(): void {
+    const { isFounder, notEnded } = this.#parts
+    if (this.#list.voters.some((voter) => this.fateOf(voter) === "mayRun")) return this.#assembled.clear()
+    for (const member of notEnded().filter(({ status }) => status !== "dead").map(sectionOf)) {
+      if (this.#assembled.get(member) !== "founder") {
+        this.#assembled.set(member, isFounder(member) ? "founder" : "other")
+      }
+    }
+  }
+
+  /** Returns the founders, and as witnesses the other members that this node has seen alive while there were no voters. */
+  #assembly(): Pick<Seats, "voters" | "witnesses"> {
+    const isFounder = (member: SectionId): boolean =>
+      this.#parts.isFounder(member) || this.#assembled.get(member) === "founder"
+    const voters = this.#parts.notEnded().map(sectionOf).filter((one) => isFounder(one) || this.#assembled.has(one))
+    return { voters, witnesses: voters.filter((member) => !isFounder(member)) }
   }
 
   /**
@@ -230,9 +250,13 @@ export class Electorate {
     if (survives === undefined) return false
     if (isQuorumOf(survives, seats, side)) return true
     if (!notEnded().every((member) => member.status === "dead" || side.has(sectionOf(member)))) return false
-    return seats.voters.some((voter) => this.fateOf(voter) === "mayRun")
-      ? isQuorumOfRest(survives, seats, side, this.fateOf)
-      : isQuorumOf(survives, { voters: this.counted(seats.voters), witnesses: seats.witnesses }, side)
+    if (seats.voters.some((voter) => this.fateOf(voter) === "mayRun")) {
+      return isQuorumOfRest(survives, seats, side, this.fateOf)
+    }
+    const assembly = this.#assembly()
+    const founders = assembly.voters.filter((member) => !assembly.witnesses.includes(member))
+    return isQuorumOf(survives, { voters: founders, witnesses: seats.witnesses }, side) &&
+      isQuorumOf(majority, assembly, side)
   }
 
   /** Returns all seats under which some node may be running processes. */

@@ -48,7 +48,7 @@ const proposalOf = (round: number, id: string, voters: string) => ({
 
 /** Returns a host of `SHOP`. Each of its requests stays open until the test responds to it. */
 const hostOf = ({ callers = "", hosts = "", offers = "", self = "a", silent = "", ...scene }: Scene) => {
-  const state = { nowMs: 100_000, changes: 0, rollCalls: "" }
+  const state = { nowMs: 100_000, changes: 0, rollCalls: "", offers }
   const open = new Set<
     Request & { readonly end: (reply: Effect.Effect<VoterReport | undefined, NoResponse>) => void }
   >()
@@ -57,7 +57,9 @@ const hostOf = ({ callers = "", hosts = "", offers = "", self = "a", silent = ""
   const elections = new Elections({
     members,
     notEnded,
-    directory: stub({ offer: (_: string, member: SectionId) => offers.includes(nodeOf(member)) ? {} : undefined }),
+    directory: stub({
+      offer: (_: string, member: SectionId) => state.offers.includes(nodeOf(member)) ? {} : undefined
+    }),
     processes: { hosted: (sworm) => sworm === SHOP.id ? SHOP : undefined },
     requests: stub({
       answer: (_: unknown, handle: typeof handler) => handler = handle,
@@ -186,6 +188,21 @@ describe("the next voters", () => {
   ])("a host %s", (_, offers, otherVoters, expected) => {
     const { elections, receive, reviewAfter } = hostOf({ members: { b: "dead", c: "dead" }, offers })
     receive(listOf(1, otherVoters), "1/a", "other")
+    reviewAfter(0)
+    expect(elections.listOf(SHOP.id)?.voters ?? []).toEqual(expected)
+  })
+})
+
+describe("a founder that is cut off while it waits for the members' responses", () => {
+  it.each<[string, string, string, Array<SectionId>]>([
+    ["founds nothing without an older host, although the registry has dropped that host's offer", "a", "a", []],
+    ["founds nothing without most of the members", "ac", "", []],
+    ["founds the sworm without a single caller", "a", "", ["1/b"]]
+  ])("%s", (_, others, offers, expected) => {
+    const { elections, reviewAfter, state, statuses } = hostOf({ self: "b", members: alive(others), offers })
+    reviewAfter(0)
+    for (const id of others) statuses[id] = "dead"
+    state.offers = ""
     reviewAfter(0)
     expect(elections.listOf(SHOP.id)?.voters ?? []).toEqual(expected)
   })
