@@ -147,6 +147,10 @@ export interface Handoff {
    * and keeps the state. The move first waits for any other change in progress, and each of its steps can take up to
    * `handoffTimeout`.
    *
+   * Rebalancing leaves the process on that node until the sworm's hosts or their labels change, even if the process was
+   * there already. A cordon is no such change. A drain still moves the process, and a durable process that goes to
+   * sleep wakes where the placement puts it.
+   *
    * @example
    * ```ts fragment
    * const ref = yield* handoff.move("Counters", "visits", "b")

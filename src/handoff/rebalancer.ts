@@ -15,6 +15,7 @@ import { inGroups, inSlices } from "../util/pacing/timeSlicing.ts"
 import { BalancedSworms } from "./balancedSworms.ts"
 import { type HandOffAll, makeHandOffAll } from "./gracefulLeave.ts"
 import type { WithinLeaveBudget } from "./leaveBudget.ts"
+import type { ManualMoves } from "./manualMoves.ts"
 import { forEachBatch, MOVE_BATCH_SIZE, moveInBatches } from "./moveBatches.ts"
 import type { MoveOptions } from "./moveConcurrency.ts"
 import type { RebalancingBudget } from "./rebalancingBudget.ts"
@@ -59,6 +60,7 @@ export interface Rebalancer {
 export const makeRebalancer = (
   core: Core,
   mover: Mover,
+  manualMoves: ManualMoves,
   budget: RebalancingBudget,
   withinBudget: WithinLeaveBudget,
   kinds: Kinds
@@ -78,6 +80,7 @@ export const makeRebalancer = (
     // Rebalancing moves no process away from a cordoned node. `ownHost` is undefined if this node is leaving or has
     // stopped hosting the sworm.
     if (ownHost?.isCordoned === true) return undefined
+    if (ownHost !== undefined && manualMoves.has(process)) return undefined
     const mayStay = ownHost !== undefined && core.nodeSelector.mayHave(hosted, name, ownHost)
     // A process that may stay moves only to its home, and waits while the home is full. Any other process moves to the
     // next node that has room.
@@ -158,7 +161,7 @@ export const makeRebalancer = (
   const mayMove = (process: LocalProcess): boolean =>
     // A paused process doesn't count as movable, because each attempt would end its pause.
     process.isMovable && !swormsInHandoff.has(process.sworm) &&
-    process.hosted.redistribution === "active" && !declinedMove.has(process)
+    process.hosted.redistribution === "active" && !declinedMove.has(process) && !manualMoves.has(process)
 
   /**
    * The misplaced processes that the last round of rebalancing skipped, because they were starting, restarting or
@@ -295,6 +298,7 @@ export const makeRebalancer = (
   let failures = 0
   const clusterChanged = (): void => {
     failures = 0
+    manualMoves.dropChanged()
     balancedSwormCache.dropChanged()
     // If this node has lost its lease, its processes close immediately. The strict backend has given their names to
     // other nodes, even if this node gets a new lease a moment later.

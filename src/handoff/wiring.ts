@@ -7,6 +7,7 @@ import { awaitCastsAsLastHost } from "./awaitQueuedCasts.ts"
 import { Drainer } from "./drain.ts"
 import { makeLeave } from "./gracefulLeave.ts"
 import { makeLeaveBudget } from "./leaveBudget.ts"
+import { ManualMoves } from "./manualMoves.ts"
 import { moveOnGossip } from "./moveOnGossip.ts"
 import { moveOnStrictBackend } from "./moveOnStrictBackend.ts"
 import { makeRebalancer, type Rebalancer } from "./rebalancer.ts"
@@ -16,6 +17,7 @@ import { MoveTarget } from "./target.ts"
 
 export interface HandoffParts {
   readonly mover: Mover
+  readonly manualMoves: ManualMoves
   readonly budget: RebalancingBudget
   readonly rebalancer: Rebalancer
   readonly draining: Drainer
@@ -27,13 +29,15 @@ export const makeHandoff = (core: Core, kinds: Kinds, replicaDuties: () => Reado
   const { authority } = core.parts
   const backend = authority === undefined ? moveOnGossip(core) : moveOnStrictBackend(core, authority, kinds)
   const mover = new Mover(core, backend, kinds.exits)
+  const manualMoves = new ManualMoves(core.hosts)
   // The target registers its request handlers in its constructor, and nothing else refers to it.
-  new MoveTarget(core, backend, mover.rejectedOffers)
+  new MoveTarget(core, backend, mover.rejectedOffers, manualMoves)
   const budget = new RebalancingBudget(core)
   const withinBudget = makeLeaveBudget(core)
-  const rebalancer = makeRebalancer(core, mover, budget, withinBudget, kinds)
+  const rebalancer = makeRebalancer(core, mover, manualMoves, budget, withinBudget, kinds)
   return {
     mover,
+    manualMoves,
     budget,
     rebalancer,
     draining: new Drainer(core, mover, replicaDuties),

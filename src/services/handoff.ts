@@ -44,13 +44,20 @@ export const handoffOf = (engine: EngineParts): Handoff => {
 
 // ---- moves
 const moveLocalProcess = (
-  { core, mover }: EngineParts,
+  { core, manualMoves, mover }: EngineParts,
   sworm: string,
   name: string,
   target: string
 ): Effect.Effect<ProcessRef, HandoffError | NotRegistered> => {
-  const process = core.parts.processes.get(sworm, name)
-  return process === undefined ? Effect.fail(new NotRegistered({ sworm, name })) : mover.move(process, target)
+  const { directory, node, processes } = core.parts
+  const process = processes.get(sworm, name)
+  const ref = directory.ref(sworm, name)
+  // A process that is on the target already stays there, just as if it had been moved.
+  if (target === node.id && ref?.node === target) {
+    if (process !== undefined) manualMoves.add(process)
+    return Effect.succeed(ref)
+  }
+  return process === undefined ? Effect.fail(new NotRegistered({ sworm, name })) : mover.move(process, target, "manual")
 }
 
 /**
@@ -82,7 +89,6 @@ const move = Effect.fnUntraced(function* (
     ? cachedRef
     : Option.getOrUndefined((yield* engine.lookups.lookup(sworm, name)).ref)
   if (ref === undefined) return yield* Effect.fail(new NotRegistered({ sworm, name }))
-  if (ref.node === target) return ref
   if (ref.node === node.id) return yield* moveLocalProcess(engine, sworm, ref.name, target)
   const operation = `move "${name}"`
   const request = requests.ask(ref.node, Method.move, { sworm, name: ref.name, target }, 2 * options.handoffTimeoutMs)

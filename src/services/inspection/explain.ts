@@ -67,7 +67,7 @@ export const explain = Effect.fnUntraced(
 /**
  * Requests the explanation of a process from a node that knows more than this node. Only the hosts of a sworm know its
  * placement. If the process is waiting to start, only the node that placement has picked for it knows why the start
- * fails.
+ * fails. If the process runs away from its home, only its node knows whether a manual move keeps it there.
  */
 const remoteExplanation = (
   engine: InspectedParts,
@@ -77,11 +77,12 @@ const remoteExplanation = (
   const { core } = engine
   const { directory, node, processes } = core.parts
   const holder = directory.ref(sworm, name)?.node
+  const { home } = localExplanation(engine, sworm, name)
   const host = processes.hosted(sworm) === undefined
     ? holder ?? core.hosts.candidates(sworm)[0]?.id
-    : holder === undefined
-    ? localExplanation(engine, sworm, name).home
-    : undefined
+    : home === undefined || home === holder
+    ? undefined
+    : holder ?? home
   if (host === undefined || host === node.id) return Effect.succeed({})
   return Effect.map(
     inspectOnHost(core, host, sworm, name),
@@ -112,7 +113,7 @@ const storedEntryOf = (
 
 /** Explains a name from this node's own data, without any request. */
 export const localExplanation = (
-  { core, rebalancer, takeovers }: InspectedParts,
+  { core, manualMoves, rebalancer, takeovers }: InspectedParts,
   sworm: string,
   name: string
 ): Omit<Explanation, "history"> => {
@@ -139,6 +140,8 @@ export const localExplanation = (
     : process === undefined
     ? holder !== undefined && home !== undefined && home !== holder.node && !isHolderCordoned ? home : undefined
     : rebalancer.target(process)
+  const isKeptByManualMove = process !== undefined && manualMoves.has(process) &&
+    hosted?.redistribution === "active" && home !== undefined && home !== node.id
   const isCandidate = ({ section }: Host): boolean =>
     whyHostIsNotDurable(directory, sworm, registeredName, section) === undefined
   return {
@@ -152,6 +155,8 @@ export const localExplanation = (
       }" is cordoned and keeps its processes: this process stays there until the node is drained or uncordoned`
       : status === "waiting"
       ? whyWaiting(core, takeovers, sworm, registeredName)
+      : status === "running" && isKeptByManualMove
+      ? `it was moved to "${node.id}" manually: it stays there until the hosts of "${sworm}" or their labels change`
       : placementReason(core, sworm, status, isStaying, holder?.node, home),
     placement,
     candidates: core.hosts.candidates(sworm, type).filter(isCandidate).map(({ id, load }) => ({ node: id, load })),

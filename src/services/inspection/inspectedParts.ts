@@ -2,6 +2,7 @@
 import type { DurableParts } from "../../durable/durable.ts"
 import type { DurableSworms } from "../../durable/names/durableSworms.ts"
 import type { StoredSends } from "../../durable/sends/storedSends.ts"
+import type { ManualMoves } from "../../handoff/manualMoves.ts"
 import type { Rebalancer } from "../../handoff/rebalancer.ts"
 import type { Kinds } from "../../kinds/kind.ts"
 import type { NodeProjections } from "../../model/hosted/projections.ts"
@@ -17,6 +18,7 @@ export interface InspectedParts extends Pick<DurableParts, "durable" | "nameLook
   readonly names: DurableSworms
   readonly projections: NodeProjections
   readonly sends: StoredSends
+  readonly manualMoves: ManualMoves
   readonly rebalancer: Rebalancer
   readonly reconciler: Reconciler
   readonly takeovers: Takeovers

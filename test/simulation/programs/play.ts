@@ -151,11 +151,16 @@ const hasFailedOn = (node: string | undefined, name: string, { runs }: History):
 /** After the second failover of a process, rebalancing leaves the process where it is until all nodes have been up for 30 seconds. */
 const staysAfterFailovers = (why: string): boolean => why.includes("has failed over repeatedly")
 
+/** A manual move lasts until the hosts change. The node's explanation counts only if the program has made such a move. */
+const staysAfterManualMove = (name: string, why: string, { faults }: History): boolean =>
+  why.includes("manually") &&
+  faults.some((fault) => fault.name === name && isOneOf(fault.kind, ["move", "rejectedMove", "failingInit"]))
+
 const findMisplaced = async (cluster: Cluster): Promise<ReadonlyArray<string>> =>
   (await explainAll(cluster))
     .filter(({ holder, home, name, why }) =>
       holder !== undefined && holder.node !== home && !hasFailedOn(home, name, cluster.history) &&
-      !staysAfterFailovers(why)
+      !staysAfterFailovers(why) && !staysAfterManualMove(name, why, cluster.history)
     )
     .map(({ name, why }) => `${name} is not at its home: ${why}`)
 

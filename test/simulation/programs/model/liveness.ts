@@ -8,7 +8,8 @@ const SENTENCES: Readonly<Record<Expectation, string>> = {
   response: "Once the cluster has settled, every process responds. " +
     "A durable process also responds after all nodes were killed.",
   sleep: "A process that stays idle for its `idleTimeout` goes to sleep.",
-  balance: "Once the cluster has settled, rebalancing has moved each process to its home.",
+  balance:
+    "Once the cluster has settled, rebalancing has moved each process to its home, unless it was moved manually.",
   agreement:
     "Once the cluster has settled, all nodes see the same registry, and their lists and queries agree with it.",
   watch: "A watch ends up with the node of each running process, and with no deleted name.",
