@@ -3,7 +3,7 @@ import type { LoggedEvent, NodeRecord } from "../../src/services/inspection/clus
 import { textOf, wordingOfEvent } from "./eventTexts.ts"
 import type { EventHistoryResponse, HistoryEventGroup } from "./responses.ts"
 
-/** The time within which the same event about a member counts as a duplicate. Several nodes report each such event. */
+/** Several nodes report each event about a member. Their reports of one event are at most this far apart. */
 const DUPLICATE_WINDOW_MS = 60_000
 
 const describeEvent = (node: string, event: LoggedEvent): HistoryEventGroup => {
@@ -23,26 +23,48 @@ const cachedDescription = (node: string, event: LoggedEvent): HistoryEventGroup 
   return description
 }
 
-/** Returns a filter that passes only the first report of each event about a member. */
-export const firstReportFilter = (): (event: LoggedEvent) => boolean => {
-  const reportTimes = new Map<string, Array<number>>()
-  return ({ atMs, boot, kind, node, sworm }) => {
-    if (sworm !== "") return true
-    const key = `${kind} ${boot} ${node}`
-    const earlierTimes = reportTimes.get(key) ?? []
-    if (earlierTimes.some((earlierMs) => Math.abs(earlierMs - atMs) < DUPLICATE_WINDOW_MS)) return false
-    reportTimes.set(key, [...earlierTimes, atMs])
-    return true
+/** An event, and the node that has logged it. */
+interface Report {
+  readonly node: string
+  readonly event: LoggedEvent
+}
+
+/**
+ * Keeps one report of each occurrence of the same event. A node reports each occurrence only once, so a report
+ * duplicates the closest occurrence that only other nodes have reported. The most complete log is read first.
+ */
+const distinctOccurrences = (reports: ReadonlyArray<Report>): ReadonlyArray<Report> => {
+  const occurrences: Array<Report> = []
+  const logs = [...Map.groupBy(reports, ({ node }) => node).values()].sort((a, b) => b.length - a.length)
+  for (const log of logs) {
+    const unmatched = new Set(occurrences)
+    for (const report of log) {
+      const distanceOf = ({ event }: Report): number => Math.abs(event.atMs - report.event.atMs)
+      const [closest] = [...unmatched].filter((other) => distanceOf(other) < DUPLICATE_WINDOW_MS)
+        .sort((a, b) => distanceOf(a) - distanceOf(b))
+      if (closest === undefined) occurrences.push(report)
+      else unmatched.delete(closest)
+    }
   }
+  return occurrences
+}
+
+/** Returns the events of all nodes, without the duplicate reports of events about members. */
+export const distinctReports = (nodes: ReadonlyArray<Pick<NodeRecord, "events" | "node">>): ReadonlyArray<Report> => {
+  const reports = nodes.flatMap(({ events, node }) => events.map((event) => ({ node, event })))
+  const memberReports = Map.groupBy(
+    reports.filter(({ event }) => event.sworm === ""),
+    ({ event: { boot, kind, node } }) => `${kind} ${boot} ${node}`
+  )
+  const keptReports = new Set(memberReports.values().flatMap(distinctOccurrences))
+  return reports.filter((report) => report.event.sworm !== "" || keptReports.has(report))
 }
 
 /** Merges the events of all nodes, the newest first. A quick restart is a death and a join in the same millisecond. */
-export const mergeEvents = (nodes: ReadonlyArray<NodeRecord>): ReadonlyArray<HistoryEventGroup> => {
-  const isFirstReport = firstReportFilter()
-  return nodes.flatMap(({ events, node }) => events.filter(isFirstReport).map((event) => ({ node, event })))
-    .sort(({ event: a }, { event: b }) => b.untilMs - a.untilMs || b.boot - a.boot)
+export const mergeEvents = (nodes: ReadonlyArray<NodeRecord>): ReadonlyArray<HistoryEventGroup> =>
+  distinctReports(nodes)
+    .toSorted(({ event: a }, { event: b }) => b.untilMs - a.untilMs || b.boot - a.boot)
     .map(({ event, node }) => cachedDescription(node, event))
-}
 
 export interface EventHistoryQuery {
   readonly kinds?: ReadonlySet<string> | undefined

@@ -2,7 +2,7 @@
 import { type LoggedEvent, MEMBER_CHANGES, type NodeRecord } from "../../src/services/inspection/clusterRecord.ts"
 import { quoteNodes } from "./conditions.ts"
 import type { Finding } from "./doctorFinding.ts"
-import { firstReportFilter } from "./eventHistory.ts"
+import { distinctReports } from "./eventHistory.ts"
 
 const CRASH_LOOP_MINUTES = 10
 const CRASH_LOOP_DEATHS = 3
@@ -18,9 +18,10 @@ const withoutFalseDeaths = (changes: ReadonlyArray<LoggedEvent>): ReadonlyArray<
 
 /** Returns the changes that any node has logged since `sinceMs`, each once, the oldest first. */
 const memberChangesOf = (nodes: ReadonlyArray<NodeRecord>, sinceMs = -Infinity): ReadonlyArray<LoggedEvent> =>
-  nodes.flatMap(({ events }) =>
-    withoutFalseDeaths(events.filter(({ kind, untilMs }) => MEMBER_CHANGES.has(kind) && untilMs >= sinceMs))
-  ).filter(firstReportFilter()).sort((a, b) => a.atMs - b.atMs || a.boot - b.boot)
+  distinctReports(nodes.map(({ events, node }) => ({
+    node,
+    events: withoutFalseDeaths(events.filter(({ kind, untilMs }) => MEMBER_CHANGES.has(kind) && untilMs >= sinceMs))
+  }))).map(({ event }) => event).sort((a, b) => a.atMs - b.atMs || a.boot - b.boot)
 
 /** Returns the nodes whose records may be missing, because they don't respond, or have stopped since `sinceMs`. */
 export const nodesWithGaps = (nodes: ReadonlyArray<NodeRecord>, sinceMs?: number): ReadonlyArray<string> => {

@@ -1,7 +1,7 @@
 /**
- * The recent events of a node, for the dashboard. Similar events in close succession share one entry with a count.
- * Important events and changes of members have their own buffers, so routine events can't evict them. Events are shown
- * for a day, and the log takes at most 1.5 MB.
+ * The recent events of a node, for the dashboard. Similar events in close succession share one entry with a count, but
+ * each join, departure and death has its own. Important events and changes of members have their own buffers, so
+ * routine events can't evict them. Events are shown for a day, and the log takes at most 1.5 MB.
  */
 import type { SentRecord } from "../messaging/requests/messages/reports.ts"
 import { isGone, type MemberRecord } from "../protocol/rules/members.ts"
@@ -47,8 +47,8 @@ export const isRoutine = ({ kind }: Pick<LoggedEvent, "kind">): boolean =>
 const keyOf = ({ boot, kind, node, sworm }: Pick<LoggedEvent, "boot" | "kind" | "node" | "sworm">): string =>
   `${kind}\n${node}\n${boot}\n${sworm}`
 
-const isWithinGroupingWindow = ({ atMs }: LogEntry, nowMs: number): boolean =>
-  Math.abs(nowMs - atMs) < GROUPING_WINDOW_MS
+const takesMoreEvents = ({ atMs, kind }: LogEntry, nowMs: number): boolean =>
+  Math.abs(nowMs - atMs) < GROUPING_WINDOW_MS && !MEMBER_CHANGES.has(kind)
 
 /** A bounded log of the node's recent events, in which similar events share one entry. */
 export class EventLog {
@@ -87,10 +87,10 @@ export class EventLog {
   #entryFor(kind: string, sworm: string, node: string, boot: number, nowMs: number): LogEntry {
     const last = this.#lastEntry
     const isSimilar = last?.kind === kind && last.sworm === sworm && last.node === node && last.boot === boot
-    if (isSimilar && isWithinGroupingWindow(last, nowMs)) return last
+    if (isSimilar && takesMoreEvents(last, nowMs)) return last
     const key = keyOf({ kind, sworm, node, boot })
     let entry = this.#latestEntries.get(key)
-    if (entry === undefined || !isWithinGroupingWindow(entry, nowMs)) {
+    if (entry === undefined || !takesMoreEvents(entry, nowMs)) {
       const id = this.#nextId++
       const times = { atMs: nowMs, untilMs: nowMs }
       entry = { id, version: 0, kind, ...times, count: 0, sworm, node, boot, names: [], detail: "" }

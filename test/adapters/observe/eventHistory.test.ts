@@ -40,6 +40,14 @@ it.each([[59_999, {}, [0]], [60_000, {}, [60_000, 0]], [-60_000, {}, [0, -60_000
   }
 )
 
+it.each([[[0, 30], [1, 31], [30, 0]], [[31], [0, 30], [30, 0]], [[0, 30], [], [30, 0]]])(
+  "Deaths that one node reports at %j s and another at %j s have happened at %j s",
+  (first, second, seconds) => {
+    const nodes = [first, second].map((times, node) => ({ node, events: times.map((time) => event(time * 1000)) }))
+    expect(mergeEvents(nodes as never).map(({ atMs }) => atMs / 1000)).toEqual(seconds)
+  }
+)
+
 it("Events of processes never merge, and belong to the reporting node", () => {
   const events = [event(0, { sworm: "s" }), event(1, { sworm: "s" })]
   expect(mergeEvents([{ node: "a", events }] as never).map(({ node }) => node)).toEqual(["a", "a"])

@@ -13,7 +13,7 @@ const recordsOf = (changes: string): ReadonlyArray<NodeRecord> =>
       const atMs = minute * MINUTE_MS + delayMs
       return { kind: KINDS[kind!], node, boot: Number(boot), sworm: "", atMs, untilMs: atMs }
     })
-    return stub<NodeRecord>({ events })
+    return stub<NodeRecord>({ node: `reporter ${delayMs}`, events })
   })
 
 it.each([
