@@ -66,6 +66,18 @@ const EXPECTED_OUTCOMES: ReadonlySet<string> = new Set([
 /** The hidden messages that a web server sends to a room by itself, and not for a request of a client. */
 const ROOM_BACKGROUND_TAGS: ReadonlySet<string> = new Set(["~Claim", "~Feed", "~Name", "~Owner"])
 
+/**
+ * Whether a message belongs to the program. Sworm retries the internal calls that deliver sends, and has a separate
+ * report for a send that stays pending. The background calls to rooms are repeated, and fail whenever a room stops.
+ */
+const isProgramMessage = ({ isStoredSendsMessage, tag }: Message): boolean =>
+  isStoredSendsMessage !== true && !ROOM_BACKGROUND_TAGS.has(tag)
+
+/** Whether the call's handler has died. The process's node records such a failure itself. */
+const hasHandlerDied = ({ cause: { reasons: [reason] } }: Exit.Failure<unknown, unknown>): boolean =>
+  reason?._tag === "Fail" && reason.error instanceof CallError && reason.error.code === "Crashed" &&
+  reason.error.mayHaveRun
+
 type MessageLabels = Readonly<Record<"sworm" | "type" | "message", string>>
 
 /** The numbers of calls and failures of one message since the node started. */
@@ -80,15 +92,17 @@ class MessageCounts implements CallCounts {
   answered = 0
   readonly took: CallCounts["took"]
   readonly #labels: MessageLabels
+  readonly #recordFailure: () => void
   /** The number of calls for each outcome other than success. */
   readonly #outcomes = new Map<string, number>()
   readonly #publishedTotals = new Map<string, number>()
   #failures = 0
   #lastFailure = ""
 
-  constructor(labels: MessageLabels, recordDuration: CallCounts["took"]) {
+  constructor(labels: MessageLabels, recordDuration: CallCounts["took"], recordFailure: () => void) {
     this.#labels = labels
     this.took = recordDuration
+    this.#recordFailure = recordFailure
   }
 
   readonly failed = (exit: Exit.Failure<unknown, unknown>): void => {
@@ -97,6 +111,7 @@ class MessageCounts implements CallCounts {
     if (EXPECTED_OUTCOMES.has(outcome)) return
     this.#failures++
     this.#lastFailure = outcome
+    if (!hasHandlerDied(exit)) this.#recordFailure()
   }
 
   get totals(): MessageTotals {
@@ -114,31 +129,34 @@ class MessageCounts implements CallCounts {
   }
 }
 
+/** Adds a failed call to the measurements that the dashboard shows. */
+type FailureRecorder = (sworm: string, message: Message) => void
+
 /** Counts the calls that this node makes, by message and outcome. */
 export class CallCounter implements CallObserver {
   /** The context in which the metrics are updated. While it is undefined, calls are counted but not published. */
   context: Context.Context<never> | undefined
   readonly #countsByMessage = new Map<Message, MessageCounts>()
+  readonly #recordFailure: FailureRecorder | undefined
+
+  constructor(recordFailure?: FailureRecorder) {
+    this.#recordFailure = recordFailure
+  }
 
   readonly countsOf = (sworm: string, message: Message): CallCounts => {
     const existingCounts = this.#countsByMessage.get(message)
     if (existingCounts !== undefined) return existingCounts
     const durations = durationsOf(sworm)
     const recordDuration = (ms: number): void => this.context && durations.updateUnsafe(ms / 1000, this.context)
-    const counts = new MessageCounts({ sworm, type: message.type, message: message.tag }, recordDuration)
+    const recordFailure = (): void => isProgramMessage(message) ? this.#recordFailure?.(sworm, message) : undefined
+    const counts = new MessageCounts({ sworm, type: message.type, message: message.tag }, recordDuration, recordFailure)
     this.#countsByMessage.set(message, counts)
     return counts
   }
 
-  /**
-   * The totals of the program's messages, in the order of their first use. The internal calls that deliver sends are
-   * omitted, because Sworm retries those calls and has a separate report for a send that stays pending. The
-   * background calls to rooms are omitted as well, because they are repeated, and fail whenever a room stops.
-   */
+  /** The totals of the program's messages, in the order of their first use. */
   get totals(): ReadonlyArray<MessageTotals> {
-    return [...this.#countsByMessage].flatMap(([{ isStoredSendsMessage, tag }, { totals }]) =>
-      isStoredSendsMessage === true || ROOM_BACKGROUND_TAGS.has(tag) ? [] : [totals]
-    )
+    return [...this.#countsByMessage].flatMap(([message, { totals }]) => isProgramMessage(message) ? [totals] : [])
   }
 
   readonly flush: Effect.Effect<void> = Effect.sync(() => {

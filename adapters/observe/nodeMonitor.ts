@@ -89,7 +89,7 @@ export const monitorNode: Effect.Effect<NodeMonitor, never, Membership | Backend
     const executions = yield* makeExecutionScan
     const inboxes = yield* makeInboxScan(nodeInternals)
     const watch: NodeMonitor = {
-      calls: new CallCounter(),
+      calls: new CallCounter(nodeInternals?.recordFailedCall),
       executions,
       inboxes,
       ownObstacles: () => ({

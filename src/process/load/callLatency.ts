@@ -229,15 +229,17 @@ export class Timings {
     this.recorded.add(sample, calls, now)
   }
 
-  /** Counts a call that failed with an error that its message doesn't declare. */
+  /**
+   * Counts a call that failed with an error that its message doesn't declare. The process's node counts the handlers
+   * that die, and the caller's node counts all other failures, since many of those calls never reach a process.
+   */
   failed(sworm: string, { tag, type }: Message, isTimerMessage = false): void {
     this.recorded.failed(withKey({ sworm, type, message: tag }), isTimerMessage)
   }
 
-  /** Counts a call that a full mailbox has rejected. Its timing is discarded, since no handler has run. */
-  refused(sworm: string, message: Message, timing: Timing | undefined): void {
+  /** Discards the timing of a call that was rejected for overload, since no handler has run. */
+  refused(message: Message, timing: Timing | undefined): void {
     if (timing !== undefined) message.untimedFrom = (message.untimedFrom ?? 0) + timing.weight
-    this.failed(sworm, message)
   }
 
   /** Adds the untimed calls so far to the totals, and makes sure that the next call of each message is timed. */

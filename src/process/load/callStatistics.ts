@@ -143,7 +143,10 @@ export class CallStatistics {
   }
 
   failed(kind: KeyedKind, isTimerMessage: boolean): void {
-    if (!isTimerMessage) this.#countsSinceTake.errors++
+    if (!isTimerMessage) {
+      this.onCallsAdded.emit()
+      this.#countsSinceTake.errors++
+    }
     const counts = this.#countsFor(kind, this.#nowMs())
     if (counts !== undefined) counts.errors++
   }

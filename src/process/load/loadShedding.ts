@@ -47,7 +47,7 @@ export const shedIfStoreIsSlow = (process: StoringProcess, envelope: Envelope): 
   // The process counts as used despite the rejection, since going to sleep and waking again would put more load on the
   // store.
   if (process.status === "running") process.touch()
-  process.owner.timings.refused(process.sworm, message, timing)
+  process.owner.timings.refused(message, timing)
   envelope.answer(shedCall(process.name, reason))
   return true
 }

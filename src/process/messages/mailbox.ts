@@ -54,13 +54,11 @@ export class Mailbox {
     const process = this.#process
     const queue = this.#queue
     if (queue.length >= mailboxLimit(process, extraRoom)) {
-      if (envelope.expectsResponse !== false) {
-        process.owner.timings.refused(process.sworm, envelope.message, envelope.timing)
-      }
+      if (envelope.expectsResponse !== false) process.owner.timings.refused(envelope.message, envelope.timing)
       return envelope.answer(rejectedCall(process, "MailboxFull", `${queue.length} messages wait already`))
     }
     if (!(this.#shedding ??= new LoadShedding(process)).admits(envelope)) {
-      return process.owner.timings.refused(process.sworm, envelope.message, envelope.timing)
+      return process.owner.timings.refused(envelope.message, envelope.timing)
     }
     envelope.isDirect &&= false
     if (queue.length === 0) process.owner.census?.note(process)

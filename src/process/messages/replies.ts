@@ -56,8 +56,9 @@ export const replyOf = (process: ReplyingProcess, envelope: Envelope, exit: Repl
   const hasDied = Cause.hasDies(exit.cause)
   if (!hasDied && Cause.hasFails(exit.cause)) return exitForCaller(exit, envelope.refusal)
   const isTimerMessage = envelope.timer !== undefined
-  const isTimed = envelope.expectsResponse !== false || isTimerMessage
-  if (isTimed) process.owner.timings.failed(process.sworm, envelope.message, isTimerMessage)
+  // An interrupted call is counted by its caller, but a timer has no caller.
+  const isCounted = isTimerMessage || (hasDied && envelope.expectsResponse !== false)
+  if (isCounted) process.owner.timings.failed(process.sworm, envelope.message, isTimerMessage)
   if (hasDied) return callError(process, "Crashed", describe(exit))
   const isRunning = process.status === "running" || (process.status === "frozen" && !process.isDraining)
   return callError(process, isRunning && !process.awaitsShutdown ? "Timeout" : "OutcomeUnknown", "it was interrupted")

@@ -113,6 +113,8 @@ export interface NodeInternals extends ConditionRequests {
   readonly returnSend: ReturnSend
   /** Sets or removes the listener for calls that this node makes. */
   readonly observeCalls: (observer: CallObserver | undefined) => void
+  /** Adds a failed call of this node to the recorded metrics. */
+  readonly recordFailedCall: (sworm: string, message: Message) => void
   /**
    * Finds the schemas of a message to a process, which may be asleep. Fails with the reason if this node lacks them.
    */
@@ -185,6 +187,7 @@ export const makeNodeInternals = (engine: InspectedParts): NodeInternals => {
     times: () => nodeTimesOf(timings.recent),
     totalTimes: () => timings.totals,
     observeCalls: (observer) => dispatch.observe(observer),
+    recordFailedCall: (sworm, message) => timings.failed(sworm, message),
     message: (sworm, name, tag) => findMessage(engine, sworm, name, tag),
     view: makeFindView(core),
     find: (query, limits) => findNames(directory, query, limits),

@@ -137,9 +137,9 @@ describe("the statistics of call durations", () => {
     const { call, timings } = make()
     const get = messageOf("Get")
     call(get, "one", 0.5, 64)
-    timings.refused("Rooms", get, timings.begin(get, 0))
+    timings.refused(get, timings.begin(get, 0))
     timings.catchUp()
-    assert.deepInclude(timings.recorded.take(), { calls: 65, errors: 1 })
+    assert.deepInclude(timings.recorded.take(), { calls: 65, errors: 0 })
   })
 
   it("are kept per minute for an hour, and count every call", () => {
