@@ -72,8 +72,9 @@ export const status = Command.make(
 )
 
 const findingLines = (finding: Finding): string => {
-  const { advice, isNotice, isWell } = finding
-  const title = asLine(titleOf(finding))
+  const { advice, isNotice, isWell, loggedMs } = finding
+  const time = loggedMs === undefined ? "" : ` (logged at ${new Date(loggedMs).toLocaleTimeString("en-GB")})`
+  const title = asLine(titleOf(finding)) + time
   if (isWell && isNotice !== true) return green(`ok  ${title}`)
   return (isWell ? `--  ${title}` : red(`!!  ${title}`)) + (advice ? `\n    ${asLine(advice)}` : "")
 }

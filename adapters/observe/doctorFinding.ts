@@ -1,7 +1,7 @@
 /** The result of one check of `sworm doctor`. */
 export interface Finding {
   /** The subject of the check. */
-  readonly of: "cluster" | "store" | "processes" | "network" | "clocks" | "load" | "settings" | "log"
+  readonly of: "cluster" | "store" | "processes" | "states" | "network" | "clocks" | "load" | "settings" | "log"
   /** The name of the condition, if the finding reports a condition. */
   readonly condition?: string
   /** Whether the check has passed. */
@@ -13,4 +13,6 @@ export interface Finding {
   readonly text: string
   /** Advice for the operator. */
   readonly advice?: string
+  /** For a logged warning, the time at which it was last logged. Its cause may have ended since. */
+  readonly loggedMs?: number
 }

@@ -29,12 +29,8 @@ export const findRoutes = Layer.effectDiscard(Effect.gen(function* () {
         return Effect.succeed(errorResponse("this backend does not support searching", 501))
       }
       const limits = { maxResults: Math.min(Math.max(1, limit), MAX_RESULTS), maxExamined: MAX_EXAMINED_NAMES }
-      return Effect.map(nodeInternals.find({ ...query, text }, limits), ({ names, next, ...searchSummary }) => {
-        const response: FindResponse = {
-          ...searchSummary,
-          next: next && JSON.stringify(next),
-          names: names.map(({ ref: { name, node, sworm }, type }) => ({ sworm, name, node, type }))
-        }
+      return Effect.map(nodeInternals.find({ ...query, text }, limits), ({ next, ...results }) => {
+        const response: FindResponse = { ...results, next: next && JSON.stringify(next) }
         return json(response)
       })
     })

@@ -38,7 +38,8 @@ export interface FindResponse {
   readonly names: ReadonlyArray<{
     readonly sworm: string
     readonly name: string
-    readonly node: string
+    /** It is absent while the process waits for a node to run it. */
+    readonly node?: string | undefined
     readonly type?: string | undefined
   }>
   /** The number of matching names, capped at 1,000. */
@@ -107,7 +108,10 @@ export interface ContentsResponse {
 export interface Series {
   /** Calls that processes have handled, per second. */
   readonly calls: ReadonlyArray<number | null>
-  /** Failed calls per second. An error that a message declares counts as a regular response, not as a failure. */
+  /**
+   * Failed calls per second. A handler that dies counts on its node, and any other failure on the caller's node. An
+   * error that a message declares counts as a regular response, not as a failure.
+   */
   readonly errors: ReadonlyArray<number | null>
   /** Percentiles of the time from a call's arrival to its response, in ms. */
   readonly p50: ReadonlyArray<number | null>
@@ -131,6 +135,8 @@ export interface ClusterHealth {
   readonly text: string
   /** Findings of `/doctor` that need attention, the most important first. */
   readonly findings: ReadonlyArray<Finding>
+  /** The warnings that the nodes have logged, newest first. They don't count as problems, since those may have ended. */
+  readonly pastWarnings: ReadonlyArray<{ readonly atMs: number; readonly text: string }>
 }
 
 export interface OverviewNode {

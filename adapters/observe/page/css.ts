@@ -101,10 +101,10 @@ gap:.25rem}.top nav a{padding:.3rem .7rem;border-radius:6px;color:var(--text)}.t
 color:var(--accent);font-weight:600}.top form{margin-left:auto;flex:0 1 20rem}.top input{width:100%}main.old{filter:grayscale(1)}
 .health{border-radius:8px;padding:.6rem 1rem;background:var(--card);font-weight:600}.health.ok{color:var(--ok);background:var(--ok-back)}
 .health.warning{color:var(--warning);background:var(--warning-back)}.health.critical{color:var(--critical);background:var(--critical-back)}
-.health details{font-weight:400;color:var(--text)}.health summary{cursor:pointer}.health li{padding:.3rem 0}.health li small{
-display:block}section{background:var(--card);border:1px solid var(--line);border-radius:8px;padding:1rem;margin-top:1rem}
-section>header{display:flex;flex-wrap:wrap;align-items:baseline;gap:.25rem 1rem;margin-bottom:.5rem}section>header label{
-min-width:0}section>header .period{margin-left:auto}.columns{display:grid;grid-template-columns:repeat(auto-fit,minmax(min(22rem,100%),1fr));
+.health .remedy,.health details{font-weight:400;color:var(--text)}.health summary{cursor:pointer}.health li{padding:.3rem
+0}.health li small{display:block}section{background:var(--card);border:1px solid var(--line);border-radius:8px;padding:1rem;
+margin-top:1rem}section>header{display:flex;flex-wrap:wrap;align-items:baseline;gap:.25rem 1rem;margin-bottom:.5rem}section>
+header label{min-width:0}section>header .period{margin-left:auto}.columns{display:grid;grid-template-columns:repeat(auto-fit,minmax(min(22rem,100%),1fr));
 gap:0 2rem}.actions{display:flex;flex-wrap:wrap;align-items:center;gap:.5rem;margin-top:1rem}.actions .error{flex-basis:100%}
 .token{display:flex;flex-wrap:wrap;align-items:center;gap:.5rem;padding:1rem 0}.status{border-radius:99px;padding:.05rem
 .6rem;white-space:nowrap}.status.ok{color:var(--ok);background:var(--ok-back)}.status.warning{color:var(--warning);background:var(--warning-back)}

@@ -1,9 +1,8 @@
 /** Searches the names of all sworms. Better matches come first, and equally good matches are in alphabetical order. */
 import { Effect } from "effect"
 import type { Directory } from "../../node/directory/directory.ts"
-import { entryOf, type NameSlot } from "../../node/directory/nameSlot.ts"
+import type { NameSlot } from "../../node/directory/nameSlot.ts"
 import { nodeOf } from "../../protocol/rules/ids.ts"
-import type { Entry } from "../../Registry.ts"
 import { compareNames } from "../../util/compareNames.ts"
 import { inSlices } from "../../util/pacing/timeSlicing.ts"
 
@@ -18,8 +17,16 @@ export interface FindQuery {
   readonly after?: MatchPosition | undefined
 }
 
+export interface FoundName {
+  readonly sworm: string
+  readonly name: string
+  /** Missing while the process waits for a node to run it. */
+  readonly node: string | undefined
+  readonly type: string | undefined
+}
+
 export interface FoundNames {
-  readonly names: ReadonlyArray<Entry>
+  readonly names: ReadonlyArray<FoundName>
   /** The number of matching names, capped at `MAX_COUNTED`. */
   readonly matches: number
   /** Whether the search has stopped before examining all names. An exact match is found in any case. */
@@ -104,23 +111,28 @@ class NameSearch {
     const isWanted = this.#bestMatches.accepts(match) &&
       (this.#lastOfPreviousPage === undefined || compare(match, this.#lastOfPreviousPage) > 0)
     if (!isWanted && this.matches === MAX_COUNTED) return
-    if (slot.top === undefined || this.#directory.isGone(slot.top.section)) return
-    if (this.#node !== undefined && nodeOf(slot.top.section) !== this.#node) return
+    if (slot.first === undefined || (this.#node !== undefined && this.#nodeOf(slot) !== this.#node)) return
     this.matches = Math.min(this.matches + 1, MAX_COUNTED)
     if (isWanted) this.#bestMatches.add(match)
+  }
+
+  #nodeOf({ top }: NameSlot): string | undefined {
+    return top === undefined || this.#directory.isGone(top.section) ? undefined : nodeOf(top.section)
   }
 
   page(): Pick<FoundNames, "names" | "next"> {
     const matches = this.#bestMatches.sorted()
     const last = matches.length > this.#limit ? matches[this.#limit - 1] : undefined
     return {
-      names: matches.slice(0, this.#limit).flatMap(({ slot }) => slot.top ? [entryOf(slot, slot.top)] : []),
+      names: matches.slice(0, this.#limit).flatMap(({ slot, slot: { first, name, sworm } }) =>
+        first === undefined ? [] : [{ sworm, name, node: this.#nodeOf(slot), type: first.spec?.type }]
+      ),
       next: last && [last.rank, last.slot.name, last.slot.sworm]
     }
   }
 }
 
-/** Finds the names that contain `text`, ignoring case. */
+/** Finds the names that contain `text`, ignoring case. Registered processes that no node runs are found, too. */
 export const findNames = (
   directory: Directory,
   query: FindQuery,

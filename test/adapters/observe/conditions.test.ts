@@ -53,7 +53,7 @@ it("a periodic timer is reported if it keeps failing, or can't be read", () => {
 it("repeated warnings share one line, and displace no other warning", () => {
   const repeated = [..."abcdefghijkl"].map((name, ms) => `"${name}" of "Carts" took ${ms} ms`)
   const texts = ['"a" of "Rooms" took 1 ms', `${repeated[0]} (and 7 more like this, not logged)`, ...repeated]
-  assert.deepStrictEqual(recentWarnings(texts.map((text) => ({ atMs: 0, text })), 0), [
+  assert.deepStrictEqual(recentWarnings(texts.map((text) => ({ atMs: 0, text })), 0).map(({ text }) => text), [
     '"a" of "Rooms" took 1 ms',
     '"l" of "Carts" took 11 ms (and 19 more like this)'
   ])

@@ -104,7 +104,7 @@ describe("sworm doctor", () => {
 
   it("shows the warnings of all nodes, each once", () => {
     const warned = (node: string, ...warnings: ReadonlyArray<string>) =>
-      condition(node, { problems: { obstacles: [], warnings } })
+      condition(node, { problems: { obstacles: [], warnings: warnings.map((text) => ({ atMs: 999_000, text })) } })
     const found = wrong({
       conditions: [warned("a"), warned("b", "both", "there")],
       warnings: [{ atMs: 999_000, text: "both" }]
@@ -114,9 +114,22 @@ describe("sworm doctor", () => {
 
   it("groups similar warnings of different nodes", () => {
     const warned = (node: string) =>
-      condition(node, { problems: { obstacles: [], warnings: [2].map((n) => `"${node}${n}" of "Carts" crashed`) } })
+      condition(node, {
+        problems: { obstacles: [], warnings: [{ atMs: 999_000, text: `"${node}2" of "Carts" crashed` }] }
+      })
     assert.deepStrictEqual(wrong({ conditions: [warned("b"), warned("c")] }).map(({ text }) => text), [
       'On "b", "c": "c2" of "Carts" crashed (and 1 more like this)'
+    ])
+  })
+
+  it("gives a warning its latest time, and omits a remedy that may be outdated", () => {
+    const text = "it has lost its majority. What to do: run sworm forget"
+    const logged = (node: string, atMs: number, text: string) =>
+      condition(node, { problems: { obstacles: [], warnings: [{ atMs, text }] } })
+    const conditions = [logged("b", 999_000, text), logged("c", 998_000, text), logged("d", Infinity, "a mistake")]
+    assert.deepStrictEqual(wrong({ conditions }).map(({ loggedMs, text }) => [loggedMs, text]), [
+      [999_000, 'On "b", "c": it has lost its majority'],
+      [undefined, 'On "d": a mistake']
     ])
   })
 

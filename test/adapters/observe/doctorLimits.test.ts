@@ -24,6 +24,7 @@ it.each([
 it("The nodes that have warnings share 30 lines equally, and show their latest", () => {
   const warningsOf = (node: string, count: number) => times(count, (at) => `${node} w${"x".repeat(at)}`)
   const [noisy, quiet] = [warningsOf("b", 40), warningsOf("c", 2)]
-  expect(problemsOf({ problems: { warnings: noisy } }, { problems: { warnings: quiet } }, {}))
+  const reportOf = (texts: Array<string>) => ({ problems: { warnings: texts.map((text) => ({ atMs: 0, text })) } })
+  expect(problemsOf(reportOf(noisy), reportOf(quiet), {}))
     .toEqual([...noisy.slice(25).map((text) => `On "b": ${text}`), ...quiet.map((text) => `On "c": ${text}`)])
 })

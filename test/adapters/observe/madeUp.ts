@@ -75,8 +75,8 @@ const overviewOf = (cluster: MadeUp): OverviewResponse => {
     everyMs: EVERY_MS,
     nowMs,
     health: findings.length === 0
-      ? { level: "ok", text: `All is well: ${cluster.nodes} nodes answer`, findings }
-      : { level: "critical", text: findings[0]!.text, findings },
+      ? { level: "ok", text: `All is well: ${cluster.nodes} nodes answer`, findings, pastWarnings: [] }
+      : { level: "critical", text: findings[0]!.text, findings, pastWarnings: [] },
     cluster: seriesOf(cluster.nodes, 0, 1),
     partial: partialOf(cluster),
     nodes: numbersOf(cluster).map((number) => {

@@ -30,3 +30,6 @@ export const click = (page: Page, text: string, within = "body") => {
 /** Clicks a button in the question that is open. */
 export const confirm = (page: Page, question: string, answer: string) =>
   Effect.andThen(shows(page, "dialog[open]", question), click(page, answer, "dialog[open]"))
+
+export const textsOf = (page: Page, selector: string) =>
+  evaluate<Array<string>>(page, `[...document.querySelectorAll("${selector}")].map((one) => one.innerText)`)

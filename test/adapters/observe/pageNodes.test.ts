@@ -4,7 +4,7 @@ import { summarise } from "../../../adapters/observe/page/browser/nodes.ts"
 const node = (node: string, series: object = {}, fields: object = {}) => ({
   node,
   status: "alive",
-  series: { lag: [0], p99: [20], ...series },
+  series: { calls: [7], errors: [0], lag: [0], p99: [20], ...series },
   ...fields
 })
 
@@ -22,3 +22,11 @@ it.each([
   const summaries = summarise({ everyMs: 20_000, nodes: [node("a"), node("c", series, fields), node("b")] } as never)
   expect(summaries.at(level === "ok" ? -1 : 0)).toMatchObject({ node: { node: "c" }, level, status })
 })
+
+it.each([[{}, 7, 2], [{ status: "dead" }, null, null], [{ isSilent: true }, null, null]])(
+  "A node with %j shows %j calls and %j failures per second",
+  (fields, calls, errors) => {
+    const [summary] = summarise({ everyMs: 20_000, nodes: [node("a", { errors: [0, 0, 6] }, fields)] } as never)
+    expect(summary!.recent).toMatchObject({ calls, errors })
+  }
+)

@@ -1,4 +1,7 @@
-/** A node that its variables configure, with 150 counters that have replicas, and 20 that have no snapshots. */
+/**
+ * A node that its variables configure, with 150 counters that have replicas, and 20 that have no snapshots. With
+ * `IS_BUSY`, it has only the former, and keeps calling them.
+ */
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import process from "node:process"
@@ -15,11 +18,17 @@ const counter = {
   handlers: { Add: (_: void, { state }: { readonly state: Ref.Ref<number> }) => Ref.updateAndGet(state, (n) => n + 1) }
 }
 
+const isBusy = process.env["IS_BUSY"] !== undefined
+
 const callAll = Effect.gen(function* () {
   const counters = yield* Counters
   for (let at = 0; at < 150; at++) yield* counters.ensure(Kept, `kept-${at}`, {}).Add()
-  for (let at = 0; at < 20; at++) yield* counters.ensure(Fleeting, `fleeting-${at}`, {}).Add()
+  for (let at = 0; at < (isBusy ? 0 : 20); at++) yield* counters.ensure(Fleeting, `fleeting-${at}`, {}).Add()
   yield* Effect.log("All counters are called")
+  for (let at = 0; isBusy; at++) {
+    yield* Effect.forkChild(Effect.ignore(counters.client(Kept, `kept-${at % 150}`).Add()))
+    yield* Effect.sleep("100 millis")
+  }
 })
 
 const App = Layer.effectDiscard(Effect.forkScoped(Effect.eventually(callAll))).pipe(

@@ -2,46 +2,12 @@
 // The dashboard of real nodes that leave, crash and hang: it never shows old or partial data as current and complete.
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { join } from "node:path"
 import process from "node:process"
-import { freePort, Server } from "../../examples/server.ts"
 import { type Page, withChromium } from "../../support/browser.ts"
 import { needing } from "../../support/needs.ts"
-import { SECRET } from "../../support/secrets.ts"
 import { startServer, withPostgres } from "../postgres/servers.ts"
-import { aBrowser, click, confirm, evaluate, goTo, shows, until } from "./pageActions.ts"
-
-const IDS = ["a", "b", "c"]
-
-/** Starts three nodes, and opens the dashboard of the first. */
-const openCluster = Effect.fnUntraced(function* (database: string | undefined) {
-  const port = yield* Effect.promise(() => freePort(1, 2, 3))
-  const addressOf = (id: string): string => `127.0.0.1:${port + IDS.indexOf(id)}`
-  const dashboard = `127.0.0.1:${port + 3}`
-  const start = Effect.fnUntraced(function* (id: string) {
-    const env = {
-      SWORM_ID: id,
-      SWORM_LISTEN: addressOf(id),
-      SWORM_SECRET: SECRET,
-      ...database === undefined ? { SWORM_PEERS: IDS.map(addressOf).join() } : { DATABASE_URL: database },
-      ...id === "a" && { SWORM_OBSERVE: dashboard }
-    }
-    const server = yield* Effect.acquireRelease(
-      Effect.sync(() => new Server(env, join(import.meta.dirname, "troubledNode.ts"))),
-      (server) => Effect.promise(() => server.stop("SIGKILL"))
-    )
-    yield* Effect.promise(() => server.says(/All counters are called/))
-    return server
-  })
-  const [a, b, c] = yield* Effect.forEach(IDS, start, { concurrency: "unbounded" })
-  const browser = yield* aBrowser
-  const page = yield* Effect.promise(() => browser.open(`http://${dashboard}/`))
-  yield* shows(page, ".health", "All is well")
-  return { a: a!, b: b!, c: c!, start, page }
-})
-
-const textsOf = (page: Page, selector: string) =>
-  evaluate<Array<string>>(page, `[...document.querySelectorAll("${selector}")].map((one) => one.innerText)`)
+import { click, confirm, evaluate, goTo, shows, textsOf, until } from "./pageActions.ts"
+import { openCluster } from "./troubledNodes.ts"
 
 const findsAndWarns = Effect.fnUntraced(function* (page: Page) {
   yield* goTo(page, "#/processes?text=+kept-+")
@@ -55,7 +21,7 @@ const findsAndWarns = Effect.fnUntraced(function* (page: Page) {
   yield* click(page, "Restart")
   yield* confirm(page, "loses no state", "Cancel")
   yield* click(page, "Move")
-  yield* confirm(page, "The next rebalancing will move it back", "Move")
+  yield* confirm(page, "It stays there until the hosts of Counters or their labels change", "Move")
   yield* goTo(page, "#/process/Counters/fleeting-0")
   yield* shows(page, "#process", "fleeting-0")
   yield* click(page, "Restart")
@@ -66,7 +32,7 @@ const findsAndWarns = Effect.fnUntraced(function* (page: Page) {
 })
 
 const drill = Effect.fnUntraced(function* (database?: string) {
-  const { a, b, page, start, ...first } = yield* openCluster(database)
+  const { a, b, page, start, ...first } = yield* openCluster({ database })
   yield* findsAndWarns(page)
   yield* goTo(page, "#/messages")
   yield* shows(page, "main table", "Add to Kept of Counters")

@@ -12,6 +12,7 @@ import * as Workflows from "@sworm/sworm/workflow"
 import { doctorOutput, statusOf } from "../../../adapters/cli/status.ts"
 import { dashboardRoutes } from "../../../adapters/observe/dashboard.ts"
 import * as Metrics from "../../../adapters/observe/metrics.ts"
+import { findRoutes } from "../../../adapters/observe/processSearch.ts"
 import type { OverviewResponse } from "../../../adapters/observe/responses.ts"
 import { routes } from "../../../adapters/observe/routes.ts"
 import * as VirtualNetwork from "../../../src/VirtualNetwork.ts"
@@ -41,15 +42,18 @@ export const add = (name: string) => Effect.flatMap(cart(name), (one) => one.Add
 class Endpoints extends Context.Service<Endpoints, (path: string) => Effect.Effect<string, unknown>>()("Endpoints") {}
 
 const layerEndpoints = Layer.effect(Endpoints)(
-  Effect.map(HttpRouter.toHttpEffect(Layer.merge(routes, dashboardRoutes)), (respond) => (path) =>
-    respond.pipe(
-      Effect.provideService(
-        HttpServerRequest.HttpServerRequest,
-        HttpServerRequest.fromWeb(new Request(`http://localhost${path}`))
-      ),
-      Effect.map(({ body }) => body._tag === "Uint8Array" ? new TextDecoder().decode(body.body) : ""),
-      Effect.scoped
-    ))
+  Effect.map(
+    HttpRouter.toHttpEffect(Layer.mergeAll(routes, dashboardRoutes, findRoutes)),
+    (respond) => (path) =>
+      respond.pipe(
+        Effect.provideService(
+          HttpServerRequest.HttpServerRequest,
+          HttpServerRequest.fromWeb(new Request(`http://localhost${path}`))
+        ),
+        Effect.map(({ body }) => body._tag === "Uint8Array" ? new TextDecoder().decode(body.body) : ""),
+        Effect.scoped
+      )
+  )
 ).pipe(Layer.provide(Metrics.layer))
 
 export type Services = Carts | Endpoints | Memory.Services | Workflows.WorkflowServices

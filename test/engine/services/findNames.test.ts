@@ -5,9 +5,10 @@ import type { Directory } from "../../../src/node/directory/directory.ts"
 import { sectionId } from "../../../src/protocol/rules/ids.ts"
 import { stub } from "../../support/stubs.ts"
 
-const slots = ["a-cart", "cart-2", "Cart-1", "cart", "cart-dead", "x.y"].map((name) => ({
+const slots = ["a-cart", "cart-2", "Cart-1", "cart", "dead", "x.y"].map((name) => ({
   sworm: "s",
   name,
+  first: {},
   top: { section: sectionId(name, 1), claim: {} }
 }))
 const directory = stub<Directory>({
@@ -19,10 +20,10 @@ const directory = stub<Directory>({
 const find = (text: string, maxResults = 10, maxExamined = slots.length) =>
   Effect.map(
     findNames(directory, { text }, { maxExamined, maxResults }),
-    ({ next: _, ...found }) => ({ ...found, names: found.names.map(({ ref }) => ref.name) })
+    ({ next: _, ...found }) => ({ ...found, names: found.names.map(({ name }) => name) })
   )
 
-it.effect("the exact match comes first, then prefixes, then other matches on living nodes", () =>
+it.effect("the exact match comes first, then prefixes, then other matches", () =>
   Effect.gen(function* () {
     expect(yield* find("cart")).toEqual({ names: ["cart", "Cart-1", "cart-2", "a-cart"], matches: 4, isPartial: false })
     expect(yield* find("cart", 2)).toEqual({ names: ["cart", "Cart-1"], matches: 4, isPartial: false })
@@ -44,7 +45,7 @@ it.effect.each([1, 2, 3, 4])("pages of %i names list each match once", (maxResul
     let after: MatchPosition | undefined
     do {
       const { names, next } = yield* findNames(directory, { text: "cart", after }, { maxExamined: 10, maxResults })
-      pages.push(names.map(({ ref }) => ref.name))
+      pages.push(names.map(({ name }) => name))
       after = next
     } while (after !== undefined)
     expect(pages).toEqual(Array.chunksOf(["cart", "Cart-1", "cart-2", "a-cart"], maxResults))
@@ -53,5 +54,12 @@ it.effect.each([1, 2, 3, 4])("pages of %i names list each match once", (maxResul
 it.effect("a search of one node lists and counts only its processes", () =>
   Effect.gen(function* () {
     const found = yield* findNames(directory, { text: "cart", node: "cart-2" }, { maxExamined: 10, maxResults: 10 })
-    expect([found.names.map(({ ref }) => ref.name), found.matches]).toEqual([["cart-2"], 1])
+    expect([found.names.map(({ name }) => name), found.matches]).toEqual([["cart-2"], 1])
+  }))
+
+it.effect("a process of a dead node is found without a node, but not in a search of that node", () =>
+  Effect.gen(function* () {
+    const search = (node?: string) => findNames(directory, { text: "dea", node }, { maxExamined: 10, maxResults: 10 })
+    expect((yield* search()).names).toEqual([{ sworm: "s", name: "dead" }])
+    expect((yield* search("dead")).names).toEqual([])
   }))

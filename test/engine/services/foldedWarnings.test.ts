@@ -6,5 +6,7 @@ it.each([
   [['"a" of "s"', '"a" of "t"'], ['"a" of "s"', '"a" of "t"']],
   [["x (and 2 more like this, not logged)", "x (and 3 more like this)"], ["x (and 6 more like this)"]]
 ])("the warnings %j are shown as %j", (warnings, folded) => {
-  expect(foldWarnings(warnings)).toEqual(folded)
+  const result = foldWarnings(warnings.map((text, atMs) => ({ atMs, text })))
+  expect(result.map(({ text }) => text)).toEqual(folded)
+  expect(result.at(-1)!.atMs).toBe(warnings.length - 1)
 })

@@ -19,6 +19,8 @@ interface ChartProps {
   readonly fromMs: number
   readonly everyMs: number
   readonly marks: Marks
+  /** Whether the measurements have stopped, so that the legend has no current value to show. */
+  readonly isOutdated: boolean
 }
 
 const HEIGHT = 130
@@ -96,7 +98,7 @@ const syncWithElement = (plot: uPlot, element: HTMLElement): () => void => {
 
 const latestValueOf = (values: Values): number | null => values.findLast((value) => value !== null) ?? null
 
-export const Chart = ({ everyMs, format, fromMs, lines, marks, title }: ChartProps) => {
+export const Chart = ({ everyMs, format, fromMs, isOutdated, lines, marks, title }: ChartProps) => {
   const latestMarks = useRef(marks)
   latestMarks.current = marks
   const element = useRef<HTMLDivElement>(null)
@@ -113,13 +115,15 @@ export const Chart = ({ everyMs, format, fromMs, lines, marks, title }: ChartPro
     return syncWithElement(plot.current, element.current!)
   }, [])
   useEffect(() => plot.current?.setData(data), [data, marks])
+  const shownValueOf = (values: Values): number | null | undefined =>
+    hoveredIndex !== null ? values[hoveredIndex] : isOutdated ? null : latestValueOf(values)
   return (
     <figure class="chart" aria-labelledby={id}>
       <figcaption id={id}>
         <strong>{title}</strong>
         {lines.map(({ color, label, values }) => (
           <span key={label} class={`legend ${color.slice(2)}`}>
-            {label} <b>{format(hoveredIndex === null ? latestValueOf(values) : values[hoveredIndex])}</b>
+            {label} <b>{format(shownValueOf(values))}</b>
           </span>
         ))}
         {hoveredIndex === null ? null : <time>{formatTime(fromMs + hoveredIndex * everyMs)}</time>}

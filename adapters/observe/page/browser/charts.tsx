@@ -9,6 +9,7 @@ import { mapSeries, startOf } from "./series.ts"
 interface ChartsProps {
   readonly series: Series
   readonly overview: OverviewResponse
+  readonly isOutdated?: boolean
 }
 
 /** Removes the leading points for which no series has a value, and moves the start time of the charts accordingly. */
@@ -22,7 +23,7 @@ const trimLeadingGaps = ({ overview: { everyMs, fromMs }, series }: ChartsProps)
 
 export const Charts = (props: ChartsProps) => {
   const { series, times } = useMemo(() => trimLeadingGaps(props), [props.series])
-  const commonProps = { ...times, marks: useMarks() }
+  const commonProps = { ...times, marks: useMarks(), isOutdated: props.isOutdated === true }
   return (
     <div class="charts">
       <Chart
@@ -30,7 +31,7 @@ export const Charts = (props: ChartsProps) => {
         title="Calls per second"
         format={formatNumber}
         lines={[
-          { label: "all", values: series.calls, color: "--line-1" },
+          { label: "handled", values: series.calls, color: "--line-1" },
           { label: "failed", values: series.errors, color: "--line-2" }
         ]}
       />

@@ -15,9 +15,13 @@ interface ActionProps {
   readonly disabled?: boolean
 }
 
-/** A button that asks for confirmation. */
-export const Action = ({ act, disabled = false, isDangerous = false, label, question }: ActionProps) => {
+/** A button that asks for confirmation. An open prompt keeps its question and its action, even if new data arrive. */
+export const Action = (props: ActionProps) => {
   const dialog = useRef<HTMLDialogElement>(null)
+  const shownProps = useRef(props)
+  const [isOpen, setOpen] = useState(false)
+  if (!isOpen) shownProps.current = props
+  const { act, disabled = false, isDangerous = false, label, question } = shownProps.current
   const [error, setError] = useState<string>()
   const [isRunning, setRunning] = useState(false)
   const run = async (): Promise<void> => {
@@ -31,12 +35,13 @@ export const Action = ({ act, disabled = false, isDangerous = false, label, ques
   }
   const open = (): void => {
     setError(undefined)
+    setOpen(true)
     dialog.current!.showModal()
   }
   return (
     <>
       <button type="button" disabled={disabled || isRunning} onClick={open}>{isRunning ? `${label}…` : label}</button>
-      <dialog ref={dialog}>
+      <dialog ref={dialog} onClose={() => setOpen(false)}>
         <form method="dialog">
           <p>{question}</p>
           <button type="submit">Cancel</button>{" "}

@@ -1,9 +1,9 @@
 /**
- * The banner that shows the cluster's health as one coloured line. Below it are the current problems, with advice for
- * each.
+ * The banner that shows the cluster's worst problem with its remedy, and any lost states. Below it are all current
+ * problems with their advice, and apart from those, the warnings that the nodes have logged.
  */
 import type { ClusterHealth, OverviewResponse } from "../../responses.ts"
-import { Failure, NodeLink } from "./components.tsx"
+import { Failure, NodeLink, Time } from "./components.tsx"
 import { countOf } from "./format.ts"
 import type { Live } from "./liveData.ts"
 import { type NodeSummary, summarise } from "./nodes.ts"
@@ -47,6 +47,20 @@ const Summary = ({ nodes, text }: { readonly nodes: ReadonlyArray<NodeSummary>; 
   )
 }
 
+const PastWarnings = ({ pastWarnings }: ClusterHealth) => (
+  <details class="past">
+    <summary>Earlier warnings in the logs</summary>
+    <p class="hint">Their causes may have ended, so they don't count as problems.</p>
+    <ol class="list timeline">
+      {pastWarnings.map(({ atMs, text }) => (
+        <li key={text}>
+          <Time ms={atMs} /> <span>{text}</span>
+        </li>
+      ))}
+    </ol>
+  </details>
+)
+
 export const Health = ({ live, live: { data, error } }: { readonly live: Live<OverviewResponse> }) => {
   if (error !== undefined) {
     return (
@@ -56,7 +70,9 @@ export const Health = ({ live, live: { data, error } }: { readonly live: Live<Ov
     )
   }
   if (data === undefined) return <p class="health">Loading…</p>
-  const { findings, level: reportedLevel, text } = data.health
+  const { findings, level: reportedLevel, pastWarnings, text } = data.health
+  const [worst, ...others] = findings
+  const losses = others.find(({ of }) => of === "states")
   const nodes = summarise(data).filter(({ level }) => level === "warning" || level === "critical")
   const level = reportedLevel === "ok" && nodes.length > 0 ? "warning" : reportedLevel
   return (
@@ -65,8 +81,10 @@ export const Health = ({ live, live: { data, error } }: { readonly live: Live<Ov
         <span aria-hidden="true">{SYMBOLS[level]}</span>{" "}
         <Summary nodes={nodes} text={level === reportedLevel ? text : ""} />
       </p>
+      {worst?.advice === undefined ? null : <p class="remedy">What to do: {worst.advice}</p>}
+      {losses === undefined ? null : <p class="losses">{losses.text}</p>}
       {findings.length === 0 ? null : (
-        <details>
+        <details class="problems">
           <summary>What is wrong, and what to do</summary>
           <ul>
             {findings.map(({ advice, condition, text }) => (
@@ -78,6 +96,7 @@ export const Health = ({ live, live: { data, error } }: { readonly live: Live<Ov
           </ul>
         </details>
       )}
+      {pastWarnings.length === 0 ? null : <PastWarnings {...data.health} />}
     </div>
   )
 }

@@ -58,7 +58,7 @@ export const Node = ({ id, minutes, overview }: NodeProps) => {
   const conditions = useLive<Conditions>("nodes", {}, REFRESH_MS)
   const summary = summarise(overview).find(({ node }) => node.node === id)
   if (summary === undefined) return <p class="empty">The cluster has no node “{id}”</p>
-  const { level, node, status } = summary
+  const { isReporting, level, node, status } = summary
   const isUnavailable = node.status !== "alive"
   const report = conditions.data?.find(({ node }) => node === id)
   const webConnections = report === undefined || "error" in report ? undefined : report.webConnections
@@ -74,7 +74,7 @@ export const Node = ({ id, minutes, overview }: NodeProps) => {
         </header>
         {node.isSilent && !isUnavailable ? <p class="hint">It does not respond</p> : null}
         <PartialHint nodes={overview.partial.filter((node) => node === id)} what="measurements" />
-        <Charts overview={overview} series={node.series} />
+        <Charts overview={overview} series={node.series} isOutdated={!isReporting} />
       </section>
       <section aria-labelledby="slow-messages">
         <h2 id="slow-messages">Messages on this node</h2>

@@ -20,7 +20,12 @@ export interface NodeSummary {
   readonly level: Level
   /** The status that the operator sees, such as "alive", "dead" or "slow". */
   readonly status: string
-  /** The median of each metric over the last minute. Medians are used because a single slow call can't distort them. */
+  /** Whether the node sends measurements. Otherwise its last values say nothing about the present. */
+  readonly isReporting: boolean
+  /**
+   * The median of each metric over the last minute, which a single slow call can't distort. Failures have their mean,
+   * since a median would hide them for half a minute. All values are `null` unless the node is reporting.
+   */
   readonly recent: Readonly<Record<keyof Series, number | null>>
 }
 
@@ -28,6 +33,13 @@ const medianOf = (values: Values): number | null => {
   const knownValues = values.filter((value) => value !== null).sort((a, b) => a - b)
   return knownValues[knownValues.length >> 1] ?? null
 }
+
+const meanOf = (values: Values): number | null => {
+  const knownValues = values.filter((value) => value !== null)
+  return knownValues.length === 0 ? null : knownValues.reduce((sum, value) => sum + value) / knownValues.length
+}
+
+const isReporting = ({ isSilent, status }: OverviewNode): boolean => status !== "dead" && !isSilent
 
 /**
  * Returns the median of a metric, or `null` unless more than half of its values are known. A node that has just started
@@ -54,12 +66,14 @@ const LEVEL_ORDER: Readonly<Record<Level, number>> = { critical: 0, warning: 1, 
 /** Summarises the nodes. Nodes that need attention come first, and ties are sorted by id. */
 export const summarise = ({ everyMs, nodes }: OverviewResponse): ReadonlyArray<NodeSummary> => {
   const pointCount = Math.max(1, Math.round(RECENT_MS / everyMs))
-  const recentSeries = nodes.map(({ series }) => mapSeries(series, (values) => values.slice(-pointCount)))
+  const recentSeries = nodes.map((node) =>
+    mapSeries(node.series, (values) => isReporting(node) ? values.slice(-pointCount) : [])
+  )
   const recentMedians = recentSeries.map((series) => mapSeries(series, medianOf))
   const slowThresholdMs = Math.max(SLOW_MS, (medianOf(recentMedians.map(({ p99 }) => p99)) ?? 0) * SLOW_FACTOR)
   return nodes.map((node, index) => {
-    const recent = recentMedians[index]!
+    const recent = { ...recentMedians[index]!, errors: meanOf(recentSeries[index]!.errors) }
     const [level, status] = levelAndStatusOf(node, mapSeries(recentSeries[index]!, reliableMedianOf), slowThresholdMs)
-    return { node, level, status, recent }
+    return { node, level, status, isReporting: isReporting(node), recent }
   }).sort((a, b) => LEVEL_ORDER[a.level] - LEVEL_ORDER[b.level] || compareNames(a.node.node, b.node.node))
 }

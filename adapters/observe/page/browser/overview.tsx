@@ -29,9 +29,9 @@ const columns: ReadonlyArray<Column<NodeSummary>> = [
     id: "calls",
     label: "Calls/s",
     value: ({ recent }) => recent.calls,
-    render: ({ node, recent }) => (
+    render: ({ isReporting, node, recent }) => (
       <>
-        <Sparkline values={node.series.calls} /> {formatNumber(recent.calls)}
+        {isReporting ? <Sparkline values={node.series.calls} /> : null} {formatNumber(recent.calls)}
       </>
     )
   },

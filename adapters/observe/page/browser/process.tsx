@@ -92,9 +92,9 @@ const View = ({ name, sworm, view }: ProcessAddress & { readonly view: string })
   </Loaded>
 )
 
-const moveQuestion = ({ home, isRebalanced, name }: ProcessReport, target: string): string =>
+const moveQuestion = ({ home, isRebalanced, name, sworm }: ProcessReport & ProcessAddress, target: string): string =>
   `Move ${name} to ${target}?${
-    isRebalanced && target !== home ? ` The next rebalancing will move it back to ${home}.` : ""
+    isRebalanced && target !== home ? ` It stays there until the hosts of ${sworm} or their labels change.` : ""
   }`
 
 const RESTART_CONSEQUENCES: Readonly<Record<NonNullable<ProcessReport["restart"]> | "unknown", string>> = {

@@ -2,7 +2,7 @@
 import type { TargetedKeyboardEvent } from "preact"
 import { useEffect, useRef } from "preact/hooks"
 import type { FindResponse, StoredResponse, SwormsResponse } from "../../responses.ts"
-import { Loaded, NodeLink, ProcessLink } from "./components.tsx"
+import { Loaded, NodeLink, ProcessLink, Status } from "./components.tsx"
 import { countOf } from "./format.ts"
 import { useLive } from "./liveData.ts"
 import { hrefOf, navigate, processHref, type Route, useRoute } from "./routing.ts"
@@ -159,7 +159,7 @@ const Results = ({ isPartial, matches, names, next }: FindResponse) => (
             <td class="minor">{type}</td>
             <td class="minor">{sworm}</td>
             <td>
-              <NodeLink node={node} />
+              {node === undefined ? <Status level="warning">waiting</Status> : <NodeLink node={node} />}
             </td>
           </tr>
         ))}

@@ -25,6 +25,7 @@ import {
   type WireFormat
 } from "../../../protocol/wire/formats.ts"
 import type { Child } from "../../../Supervisor.ts"
+import type { Warning } from "../../../util/log.ts"
 import { nameFields } from "./registration.ts"
 
 export const drainProgress = fields({
@@ -84,7 +85,11 @@ export const condition = fields({
   /** The node's problems, which are sent only on request. */
   problems: omissible(fields({
     obstacles: list(fields({ kind: text, count, text })),
-    warnings: mapped(texts, (all): ReadonlyArray<string> => all.slice(-MAX_WARNINGS), (all) => all)
+    warnings: mapped(
+      list(fields({ atMs: millis, text })),
+      (all): ReadonlyArray<Warning> => all.slice(-MAX_WARNINGS),
+      (all) => all
+    )
   })),
   /** The open connections of web clients to the node's program. */
   webConnections: omissible(count)
