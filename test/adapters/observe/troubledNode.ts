@@ -22,8 +22,10 @@ const isBusy = process.env["IS_BUSY"] !== undefined
 
 const callAll = Effect.gen(function* () {
   const counters = yield* Counters
-  for (let at = 0; at < 150; at++) yield* counters.ensure(Kept, `kept-${at}`, {}).Add()
-  for (let at = 0; at < (isBusy ? 0 : 20); at++) yield* counters.ensure(Fleeting, `fleeting-${at}`, {}).Add()
+  yield* Effect.all([
+    ...Array.from({ length: 150 }, (_, at) => counters.ensure(Kept, `kept-${at}`, {}).Add()),
+    ...Array.from({ length: isBusy ? 0 : 20 }, (_, at) => counters.ensure(Fleeting, `fleeting-${at}`, {}).Add())
+  ], { concurrency: 25 })
   yield* Effect.log("All counters are called")
   for (let at = 0; isBusy; at++) {
     yield* Effect.forkChild(Effect.ignore(counters.client(Kept, `kept-${at % 150}`).Add()))
