@@ -33,3 +33,6 @@ export const confirm = (page: Page, question: string, answer: string) =>
 
 export const textsOf = (page: Page, selector: string) =>
   evaluate<Array<string>>(page, `[...document.querySelectorAll("${selector}")].map((one) => one.innerText)`)
+
+/** Repeats a wait that can exceed its usual limit, such as the wait for a condition to end. */
+export const patiently = <A>(wait: Effect.Effect<A>) => Effect.retry(Effect.sandbox(wait), { times: 5 })

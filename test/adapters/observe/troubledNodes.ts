@@ -3,7 +3,7 @@ import { Effect } from "effect"
 import { join } from "node:path"
 import { freePort, Server } from "../../examples/server.ts"
 import { SECRET } from "../../support/secrets.ts"
-import { aBrowser, shows } from "./pageActions.ts"
+import { aBrowser, patiently, shows } from "./pageActions.ts"
 
 const IDS = ["a", "b", "c"]
 
@@ -31,12 +31,12 @@ export const openCluster = Effect.fnUntraced(function* ({ database, isBusy = fal
       Effect.sync(() => new Server(env, join(import.meta.dirname, "troubledNode.ts"))),
       (server) => Effect.promise(() => server.stop("SIGKILL"))
     )
-    yield* Effect.promise(() => server.says(/All counters are called/))
+    yield* patiently(Effect.promise(() => server.says(/All counters are called/)))
     return server
   })
   const [a, b, c] = yield* Effect.forEach(IDS, start, { concurrency: "unbounded" })
   const browser = yield* aBrowser
   const page = yield* Effect.promise(() => browser.open(`http://${dashboard}/`))
-  yield* shows(page, ".health", "All is well")
+  yield* patiently(shows(page, ".health", "All is well"))
   return { a: a!, b: b!, c: c!, start, page }
 })

@@ -7,7 +7,7 @@ import { join } from "node:path"
 import process from "node:process"
 import { type Page, withChromium } from "../../support/browser.ts"
 import { needing } from "../../support/needs.ts"
-import { click, confirm, evaluate, goTo, shows, textsOf, type, until } from "./pageActions.ts"
+import { click, confirm, evaluate, goTo, patiently, shows, textsOf, type, until } from "./pageActions.ts"
 import { openCluster } from "./troubledNodes.ts"
 
 const TIMEOUT_MS = 600_000
@@ -16,9 +16,6 @@ const LATE_ROUND = "35 seconds"
 
 const signal = (name: "SIGSTOP" | "SIGCONT", ...nodes: ReadonlyArray<{ readonly pid: number }>) =>
   Effect.sync(() => nodes.forEach(({ pid }) => process.kill(pid, name)))
-
-/** Repeats a wait that can exceed the limit of a page, such as the wait for a condition to end. */
-const patiently = (wait: Effect.Effect<void>) => Effect.retry(Effect.sandbox(wait), { times: 5 })
 
 const screenshot = (page: Page, name: string) =>
   Effect.promise(() => page.screenshot(join(tmpdir(), "sworm-page", `${name}.png`)))

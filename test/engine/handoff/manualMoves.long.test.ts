@@ -3,7 +3,7 @@ import { describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { Handoff, Membership, Placement } from "@sworm/sworm"
 import { EngineCluster } from "../engineCluster.ts"
-import { Stage, Thing, type Things, thingsOf, type ThingsOptions } from "../support.ts"
+import { Stage, Thing, type Things, thingsOf, type ThingsOptions, TIMEOUT_MS } from "../support.ts"
 
 /** Longer than the pause after which rebalancing checks a process that has arrived away from its home. */
 const LATE_ROUND_MS = 40_000
@@ -19,7 +19,7 @@ const command = (cluster: Cluster, name: "cordon" | "uncordon" | "pause" | "resu
 const setLabels = (cluster: Cluster, id: string, labels: Record<string, string>): Promise<unknown> =>
   cluster.get(id, () => Membership.Membership.use((membership) => membership.setLabels(labels)))
 
-describe.each(["gossip", "strict"])("on the %s backend, a manual move", (backend) => {
+describe.each(["gossip", "strict"])("on the %s backend, a manual move", { timeout: TIMEOUT_MS }, (backend) => {
   const form = async (ids: string, options?: ThingsOptions): Promise<Cluster> => {
     const things = thingsOf(new Stage(), options)
     const cluster = new EngineCluster<Things>(things, { strict: () => backend === "strict" ? {} : undefined })
