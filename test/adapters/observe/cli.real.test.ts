@@ -5,7 +5,7 @@ import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import type { Finding } from "../../../adapters/observe/doctor.ts"
 import { freeAddress } from "../../cluster/proxy.ts"
-import { waitUntil } from "../../cluster/wait.ts"
+import { becomes, waitUntil } from "../../cluster/wait.ts"
 import { TOKEN } from "../../support/secrets.ts"
 import { sworm } from "./inProcessCommand.ts"
 import { Counter, start } from "./support.ts"
@@ -23,8 +23,9 @@ describe("the sworm command", () => {
         Effect.map(a.read("/members"), ({ members }) => (members as ReadonlyArray<unknown>).length === 2)
       )
 
-      const status = yield* run("status")
-      assert.deepStrictEqual([status.code, status.out], [0, "2 nodes, 3 names in 1 sworm\nAll is well\n"], status.err)
+      // A name is missing from the count while rebalancing moves it to "b".
+      const status = Effect.map(run("status"), ({ code, out }) => [code, out])
+      yield* becomes("the status is complete", status, [0, "2 nodes, 3 names in 1 sworm\nAll is well\n"])
       assert.match((yield* run("members")).out, /^NODE +STATUS +ADDRESS +LABELS\na +alive +127\.0\.0\.1:\d+\nb +alive/)
       const ls = yield* run("ls", "Counters")
       assert.match(ls.out, /device-1 +Counter +[ab]/)
