@@ -20,8 +20,10 @@ const REFRESH_MS = 3000
 
 const drain = async (node: string): Promise<void> => {
   const lines = (await (await request("drain", { body: { node } })).text()).trim().split("\n")
-  const { error, left, stays } = JSON.parse(lines.at(-1)!) as DrainProgress & { readonly error?: string }
+  const { duties, error, left, stays } = JSON.parse(lines.at(-1)!) as DrainProgress & { readonly error?: string }
   if (error !== undefined) throw new Error(error)
+  const overdue = duties.filter(({ isPassing }) => isPassing).map(({ detail, sworm }) => `${sworm}: ${detail}`)
+  if (left === 0 && overdue.length > 0) throw new Error(`Other nodes still rely on this one. ${overdue.join("; ")}`)
   if (left === 0) return
   const reasons = stays.map(({ detail, name }) => `${name}: ${detail}`).join("; ")
   throw new Error(`${countOf(left, "process", "processes")} could not be moved. ${reasons}`)
