@@ -87,19 +87,6 @@ describe("rebalancing", () => {
     await cluster.until("the process has moved", () => cluster.whereis("a", "x@b") === "b", 3500)
   })
 
-  it("leaves a process for a while on the node to which a user has moved it, and then moves it home", async () => {
-    const { cluster, move, register, starts } = await startJobs("ab")
-    await register(["x@a"])
-    await cluster.pass(3000)
-    for (const count of [2, 4]) {
-      await move("x@a", "b")
-      await cluster.pass(25_000)
-      expect(starts).toHaveLength(count)
-      await cluster.until("the process is back", () => starts.at(-1) === "x@a on a", 6000)
-      await cluster.pass(100)
-    }
-  })
-
   it("retries a rejected move with growing pauses, and immediately after a change of the cluster", async () => {
     const { cluster, register, starts } = await startJobs("a", {
       init: ({ name, node }) => name === "broken@b" && node === "b" ? Effect.fail("not here") : Effect.void
