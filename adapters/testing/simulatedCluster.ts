@@ -3,6 +3,7 @@ import { Cause, Context, Duration, Effect, Layer, Logger, Option, Scheduler, Sco
 import { Membership } from "../../src/Membership.ts"
 import { ttlSeconds } from "../../src/membership/strict/options.ts"
 import type { RunningLookups } from "../../src/Registry.ts"
+import { nodeInternalsOf } from "../../src/services/inspection/nodeInternals.ts"
 import type { Machine } from "../../src/testing/simulation/Machine.ts"
 import type { NodeStores } from "../../src/testing/simulation/Stores.ts"
 import { World } from "../../src/testing/simulation/World.ts"
@@ -71,7 +72,7 @@ export class SimulatedCluster<Services> implements Cluster<Services> {
   /** Forms the cluster, runs the test until it ends or `signal` aborts it, and releases the resources of the nodes. */
   async runTest<A>(test: Effect.Effect<A, unknown, Scope.Scope>, signal?: AbortSignal): Promise<A> {
     const { backend, nodes, seed } = this.#plan
-    const form = Effect.andThen(this.#start(nodes, {}), this.#awaitOneCluster)
+    const form = Effect.all([this.#start(nodes, {}), this.#awaitOneCluster, this.#awaitVotes])
     const label = typeof backend === "string" ? `Backend "${backend}"` : "Custom backend"
     const describe = (): string => `${label}, seed ${seed}. Running: ${this.nodes.join(", ") || "no node"}`
     try {
@@ -221,6 +222,14 @@ export class SimulatedCluster<Services> implements Cluster<Services> {
       }
     })
   }
+
+  /** A test may kill a node as its first step, which the majority survives only once all hosts vote. */
+  readonly #awaitVotes: Effect.Effect<unknown> = Effect.suspend(() => {
+    const awaitsHosts = Membership.useSync((membership) => nodeInternalsOf(membership)?.awaitsHosts())
+    const isWaiting = ({ run }: NodeUnderTest<Services | TestNodeServices>): boolean =>
+      this.world.look(run, awaitsHosts) === true
+    return this.#test.until("all hosts to get their votes", () => !this.#runningNodes.some(isWaiting))
+  })
 
   readonly #awaitOneCluster: Effect.Effect<unknown> = Effect.suspend(() => {
     const members = Membership.use(({ members }) => members)

@@ -73,6 +73,8 @@ export interface NodeInternals extends ConditionRequests {
   readonly swormsWithoutQuorum: () => ReadonlyArray<string>
   /** Returns the ids of the dead members that count against the majority of a sworm of this node. */
   readonly deadVoters: () => ReadonlyArray<string>
+  /** Whether the majority of a sworm of this node is about to admit another host. */
+  readonly awaitsHosts: () => boolean
   /** Counts the processes and states that were lost when this node left, because no other node took them over. */
   readonly ended: () => { readonly processes: number; readonly states: number }
   /**
@@ -172,6 +174,10 @@ export const makeNodeInternals = (engine: InspectedParts): NodeInternals => {
     setObstacles: (found) => void (core.reports.obstacles = found),
     forget: (id) => forgetMember(core, id),
     swormsWithoutQuorum: () => swormsWithoutQuorum(core),
+    awaitsHosts: () =>
+      core.parts.processes.sworms().some((hosted) =>
+        core.quorum.awaitsAnyHost(hosted) && core.quorum.doLiveMembersFormQuorum(hosted)
+      ),
     deadVoters: () => core.quorum.deadVoters(),
     ended: () => shutdownLosses,
     sworms: () => directory.sworms(),

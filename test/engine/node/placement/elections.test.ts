@@ -29,6 +29,15 @@ describe("a majority on gossip", { timeout: TIMEOUT_MS }, () => {
       expect(linesOfLoss(cluster)).toEqual([])
     }))
 
+  it.each([1, 2, 3, 4, 5, 6])(
+    "survives a kill as the first step of a test, with the seed %i",
+    (seed) =>
+      TestCluster.run(Live, { seed }, function* (cluster) {
+        yield* cluster.kill("a")
+        expect(yield* add(cluster, "b", "one@b")).toBe(1)
+      })
+  )
+
   it("survives deploys by kill, with new ids and addresses", () =>
     TestCluster.run(Live, {}, function* (cluster) {
       const nodes = [..."abcdefghi"]
