@@ -150,7 +150,7 @@ export const drain = Command.make(
         details: [...stays.map(({ detail, name }) => `"${name}": ${detail}`), ...dutyLines]
       })
     }))
-).pipe(Command.withDescription("Moves all processes, votes and replicas off a node, so that the node can be stopped"))
+).pipe(Command.withDescription("Moves processes, votes and replicas off a node, so that it can stop"))
 
 export const cordon = makeCordon("cordon", "Stops placing new processes on a node", "The node gets no new processes")
 export const uncordon = makeCordon(

@@ -259,7 +259,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     rule: "H20",
     edits: edit(
       "src/node/placement/electorate.ts",
-      "return this.#wins(this.#list.voters, side)",
+      "return this.#wins(this.#list, side)",
       "return side.size > 0"
     ),
     test: ["test/engine/node/placement/elections.test.ts", "gives no vote to the nodes that join a minority"]

@@ -132,7 +132,7 @@ const optionSets: ReadonlyArray<readonly [set: OptionSet, calls: RegExp, exempti
     "cordoned": "It decides how a node starts, which has tests of its own.",
     "maxStateBytes snapshotBytes maxMemoryBytes maxKeptBytes": "Sizes in memory are not simulated.",
     "concurrentMoves movesPerSecond minResidence redistributeAfter": DEFAULTS,
-    "forgetAfter syncInterval settleTimeout stopWithin joinGrace": DEFAULTS
+    "forgetAfter syncInterval settleTimeout stopWithin witness joinGrace": DEFAULTS
   }]
 ]
 
