@@ -37,6 +37,8 @@ import { losesKeptStates, planOf, type Result, simulate } from "../test/simulati
 import { checkers as slowCheckers } from "../test/simulation/slow/checkers.ts"
 import { planOf as slowPlanOf, setups } from "../test/simulation/slow/plan.ts"
 import { AIMS, simulate as simulateSlow, SITUATIONS as SLOW_SITUATIONS } from "../test/simulation/slow/simulate.ts"
+import { planOf as weekPlanOf } from "../test/simulation/slow/week/plan.ts"
+import { simulate as simulateWeek } from "../test/simulation/slow/week/simulate.ts"
 import { type Count, sum, tableOf } from "../test/simulation/tally.ts"
 import { currentRuntimeName, largeHeapFlags } from "./runtimes.ts"
 
@@ -60,6 +62,7 @@ Simulates seeds one after the other, and prints what each checker has judged and
   --rooms     simulates a room with its web servers and clients instead; it chooses its own nodes and steps
   --slow      simulates a slow cluster without a database instead; it chooses its own nodes and steps
   --setup S   of the slow cluster: gossip (the default), keepAll, etcd or postgres
+  --week      simulates an operator's week on the slow cluster instead; it chooses its own nodes and steps
   --programs  generates a program for each seed instead (docs/internals/programs.md); --kind also takes a known failure
   --without A,B  of the bank or the lives, switches these features off ("features" in their plan.ts)
   --brief     doesn't shorten the scripts of failures, which takes up to 200 runs each
@@ -82,6 +85,7 @@ const OPTIONS = {
   evictions: { type: "boolean", default: false },
   rooms: { type: "boolean", default: false },
   slow: { type: "boolean", default: false },
+  week: { type: "boolean", default: false },
   setup: { type: "string" },
   programs: { type: "boolean", default: false },
   without: { type: "string" },
@@ -147,8 +151,14 @@ const jobs = values.trace ? 1 : Math.max(1, Math.min(seeds, count(values.jobs, "
 
 /** The flags that decide what a seed is, and whether it fails. */
 const flags = [
-  ...values.slow ? ["--slow", "--setup", setup] : values.lives ? ["--lives"] : ["--nodes", values.nodes],
-  ...values.slow ? [] : ["--steps", steps],
+  ...values.week
+    ? ["--week"]
+    : values.slow
+    ? ["--slow", "--setup", setup]
+    : values.lives
+    ? ["--lives"]
+    : ["--nodes", values.nodes],
+  ...values.slow || values.week ? [] : ["--steps", steps],
   ...values.bank ? ["--bank"] : [],
   ...values.failovers ? ["--failovers"] : [],
   ...values.load ? ["--load"] : [],
@@ -213,6 +223,8 @@ const runSeeds = <P extends Scripted>(
 const runHere = (): Promise<Part> =>
   values.programs
     ? runEach((seed) => simulateProgram(seed, values))
+    : values.week
+    ? runSeeds(weekPlanOf, simulateWeek)
     : values.slow
     ? runSeeds((seed) => slowPlanOf(seed, setup), simulateSlow)
     : values.rooms
@@ -269,7 +281,9 @@ const unreached = values.programs && seeds >= FULL_SERIES && !values.job
 if (values.job) {
   console.log(JSON.stringify(parts[0]))
 } else {
-  const used = values.slow
+  const used = values.week
+    ? [...slowCheckers, { name: SLOW_SITUATIONS }]
+    : values.slow
     ? [...slowCheckers, { name: AIMS }, { name: SLOW_SITUATIONS }]
     : values.rooms
     ? roomCheckers

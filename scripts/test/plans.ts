@@ -46,6 +46,7 @@ const otherSimulations: ReadonlyArray<SimulationStage> = [
   ...["gossip", "keepAll", "etcd", "postgres"].map((setup) =>
     simulation(`slow cluster, ${setup}`, "--slow", "--setup", setup, "--seeds", "100")
   ),
+  simulation("slow cluster, an operator's week", "--week", "--seeds", "100"),
   rooms(400)
 ]
 

@@ -41,6 +41,7 @@ const reads = (sinceMs: number, ...values: Array<number>): Change => (list) =>
 const serves = (instance: number, epoch: number): Change => (list) =>
   list.turns.push({ atMs: 4000, node: "b", instance, epoch })
 const runs = (sinceMs: number): Change => (list) => list.executions.push({ node: "b", sinceMs })
+const runsUntil = (endedMs: number): Change => (list) => list.executions[0]!.endedMs = endedMs
 const starts = (atMs: number, isEmpty: boolean): Change => (list) => list.starts.push({ atMs, node: "b", isEmpty })
 const losesNode = (atMs: number): Change => (list) => list.nodeLosses.push({ node: "a", sinceMs: atMs, untilMs: atMs })
 const reports = (detail: string): Change => (list) => list.lossReports.push({ atMs: 4000, node: "b", detail })
@@ -73,6 +74,7 @@ describe("the checkers of the slow cluster", () => {
     ["a lost node excuses nothing with snapshots", [losesNode(200), endsAs()], ["lost"]],
     ["a run overlaps that of a stalled node without a lease", [cutsStore, stalls(4500), runs(4000)], []],
     ["a run overlaps that of a stalled node with a lease", [stalls(4500), runs(4000)], ["twice"]],
+    ["a run overlaps that of a node whose stall has cost its lease", [stalls(6000), runsUntil(6000), runs(5500)], []],
     ["a run overlaps that of a node that has resumed", [cutsStore, stalls(3000), runs(4000)], ["twice"]],
     ["the previous registrar is silent for 3 s", [asksRegistrar(1000), starts(4000, true), endsAs()], []],
     ["the registrar waits for less than 3 s", [asksRegistrar(1100), starts(4000, true)], ["restarted"]],

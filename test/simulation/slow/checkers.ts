@@ -19,12 +19,14 @@
  *   declared dead in a partition, is stalled when the list starts again after one, or leaves while it reaches no host.
  * - On gossip, a list with snapshots loses its values when its node and its replica have both ended.
  * - An execution of `run` overlaps the next one, because its node was stalled when its lease or its majority ended.
+ *   A stall of more than 3 s, which only a week has, can end them by itself.
  * - Except with the default majority, a list was registered while its previous registrar had been silent for 3 s.
  * - With `keepAll`, gossip has declared a living node dead after all, so the rest of the history is a network partition.
  */
 import { Tally } from "../tally.ts"
 import { LOST_STATE } from "./groundTruth.ts"
 import type { Execution, History, ListHistory, Period, Response } from "./history.ts"
+import { MAX_SILENCE_MS } from "./plan.ts"
 
 /** The time for which a registrar waits for the previous registrar of a name. */
 const REGISTRAR_WAIT_MS = 3000
@@ -116,7 +118,9 @@ const isBlockedWithoutLease = (
   const leaseCuts = keepsMajority
     ? cuts.filter(({ from, to }) => from === node || to === node).map((cut): Period => ({ ...cut, node }))
     : storeCuts
-  return stalls.filter(includes(atMs, RESUME_MS)).some(({ sinceMs }) => leaseCuts.some(includes(sinceMs, RESUME_MS)))
+  return stalls.filter(includes(atMs, RESUME_MS)).some(({ sinceMs }) =>
+    atMs - sinceMs > MAX_SILENCE_MS + RESUME_MS || leaseCuts.some(includes(sinceMs, RESUME_MS))
+  )
 }
 
 const overlappingRuns = ({ executions }: ListHistory, history: History): ReadonlyArray<Finding> =>
@@ -201,15 +205,19 @@ const excuseOf = (
 
 export interface Violation {
   readonly list: ListHistory
+  readonly atMs: number
   /** The kind, a colon, and what has happened. */
   readonly text: string
 }
 
-/** Returns the first violation of each guarantee by each list, and the verdicts. */
-export const judge = (history: History): { readonly violations: ReadonlyArray<Violation>; readonly tally: Tally } => {
+/** Returns the first violation of each guarantee by each list, and the verdicts. `mustRespond` selects the lists for `down`. */
+export const judge = (
+  history: History,
+  mustRespond: (name: string) => boolean = () => true
+): { readonly violations: ReadonlyArray<Violation>; readonly tally: Tally } => {
   const tally = new Tally()
   const violations = checkers.flatMap(({ check, name }) =>
-    [...history.lists.values()].flatMap((list) => {
+    [...history.lists.values()].filter((list) => name !== down.name || mustRespond(list.name)).flatMap((list) => {
       const findings = check(list, history).map((one) => ({ ...one, excuse: excuseOf(one, list, history) }))
       const finding = findings.find(({ excuse }) => excuse === undefined) ?? findings[0]
       return tally.judgeOf(name)({
@@ -217,7 +225,7 @@ export const judge = (history: History): { readonly violations: ReadonlyArray<Vi
         id: list.name,
         violations: finding === undefined ? [] : [`${name}: ${list.name} ${finding.text}`],
         excuse: finding?.excuse
-      }).map((text) => ({ list, text }))
+      }).map((text) => ({ list, atMs: finding!.atMs, text }))
     })
   )
   return { violations, tally }

@@ -43,7 +43,7 @@ export class Clients {
   /** Calls each active list about every two seconds through a random node, whether or not its last call has returned. */
   start(): void {
     const cluster = this.#cluster
-    for (const name of ACTIVE_NAMES) this.#keepCalling(name)
+    for (const name of ACTIVE_NAMES) this.keepCalling(name)
     cluster.stepListeners.add(({ moment, target }) => {
       if (moment === "synced") this.#whenServing(target!, () => this.#greet(target!))
     })
@@ -54,14 +54,13 @@ export class Clients {
   }
 
   /** Calls each list until it responds. A list with snapshots gets an append, which needs its replica too. */
-  startAudit(): void {
+  startAudit(names: ReadonlyArray<string> = [...this.#cluster.history.lists.keys()]): void {
     const cluster = this.#cluster
-    const lists = [...cluster.history.lists.values()]
-    const { serving } = cluster
-    for (const [at, list] of lists.entries()) {
+    for (const [at, name] of names.entries()) {
+      const [list, callers] = [cluster.list(name), cluster.callersOf(name)]
       const call = (): void =>
         this.#call(
-          serving[at % serving.length]!,
+          callers[at % callers.length]!,
           list.name,
           list.hasSnapshots ? ++this.#lastValue : undefined,
           (response) => {
@@ -70,6 +69,7 @@ export class Clients {
             this.#unaudited.delete(list.name)
           }
         )
+      list.audit = undefined
       this.#unaudited.add(list.name)
       call()
     }
@@ -81,13 +81,13 @@ export class Clients {
     return [...this.#unaudited]
   }
 
-  #keepCalling(name: string): void {
+  keepCalling(name: string): void {
     const cluster = this.#cluster
     // Each list has its own dice, so that its calls stay at the same times when the script is shortened.
     const dice = new Dice(seededRandom(hash32(name, cluster.plan.seed)))
     const next = (): void => {
       if (this.#isStopped) return
-      this.#call(dice.pick(cluster.serving), name, dice.chance(0.25) ? undefined : ++this.#lastValue)
+      this.#call(dice.pick(cluster.callersOf(name)), name, dice.chance(0.25) ? undefined : ++this.#lastValue)
       const isQuiet = cluster.nowMs > this.#lastChangeMs() + QUIET_AFTER_MS
       waitFrom(cluster.nowMs, dice.between(100, 3500), isQuiet ? QUIET_SLOWDOWN : 1)
     }
@@ -113,7 +113,7 @@ export class Clients {
     this.#lateCount += LATE_NAMES
     for (const name of namesOf("late", this.#lateCount).slice(-LATE_NAMES)) {
       for (const caller of this.#cluster.serving) this.#call(caller, name, ++this.#lastValue)
-      this.#keepCalling(name)
+      this.keepCalling(name)
     }
   }
 
@@ -125,10 +125,10 @@ export class Clients {
     const end = (response: Response | undefined, outcome: string): void => {
       this.#pendingCount--
       if (response !== undefined) list.responses.push(response)
-      if (response?.value !== undefined) cluster.truth.onAcknowledged(name, response.value)
+      if (response?.value !== undefined) cluster.truth.onAcknowledged?.(name, response.value)
       const request = value === undefined ? `read ${name}` : `append ${value} to ${name}`
       const isSettled = cluster.plan.hasPartitions && !this.#isStopped && sinceMs > this.#lastChangeMs() + FAILOVER_MS
-      const isOwed = isSettled && cluster.truth.canServe(name, node)
+      const isOwed = isSettled && cluster.truth.canServe?.(name, node)
       if (isOwed && cluster.history.cuts.some(({ untilMs }) => untilMs === Infinity)) cluster.history.owedCallCount++
       if (isOwed && response === undefined) {
         list.needlessFailures.push({

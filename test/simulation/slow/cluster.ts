@@ -1,6 +1,6 @@
 /** Simulated nodes with the default timings, which record their history and announce the steps of moves and joins. */
 import { Effect, Layer, Logger, Scope, Stream } from "effect"
-import { Membership, Supervisor, type SwormError } from "@sworm/sworm"
+import { Handoff, Membership, Supervisor, type SwormError } from "@sworm/sworm"
 import { Simulation, VirtualNetwork } from "@sworm/sworm/testing"
 import * as EtcdMemory from "../../../adapters/etcd/memory.ts"
 import { TIMINGS } from "../../../src/util/time/defaultTimings.ts"
@@ -8,13 +8,13 @@ import { layerOfNode } from "../../../adapters/testing/backends.ts"
 import { textOf } from "../../../adapters/testing/testRun.ts"
 import * as Relaying from "../../../src/messaging/transport/relaying.ts"
 import { type SectionId, sectionId } from "../../../src/protocol/rules/ids.ts"
+import type { VoterList } from "../../../src/protocol/rules/voterLists.ts"
 import { nodeInternalsOf } from "../../../src/services/inspection/nodeInternals.ts"
 import { Machine } from "../../../src/testing/simulation/Machine.ts"
 import type { Transport } from "../../../src/Transport.ts"
-import { GroundTruth } from "./groundTruth.ts"
 import { type Execution, History, ListHistory, type RegistrarQuery } from "./history.ts"
-import { CLIENT_NODE, isStrict, type Moment, type Plan } from "./plan.ts"
-import { hasSnapshots, type Lists, type Probe, type Program, programOf } from "./program.ts"
+import { type Conditions, isStrict, type Moment } from "./plan.ts"
+import { hasSnapshots, type Lists, type Probe, type Program } from "./program.ts"
 import { withRequestTimeout } from "./requestTimeout.ts"
 import { type Listener, tap } from "./wiretap.ts"
 
@@ -38,6 +38,10 @@ export interface Boot {
   readonly cutOffPeers: Set<string>
   section?: SectionId
   forget?: (node: string) => Effect.Effect<void, SwormError.Unavailable>
+  isReady?: () => boolean
+  handoff?: Handoff.Handoff
+  /** Makes the node's next handler wait for this long. */
+  nextDelayMs?: number | undefined
   leavingSinceMs?: number
   /** The witnesses were serving and reachable during the node's whole shutdown. A killed node has none. */
   end?: { readonly witnesses: ReadonlyArray<Boot> }
@@ -47,15 +51,30 @@ export interface Boot {
   isSynced: boolean
 }
 
-export class Cluster {
-  readonly plan: Plan
+/** Follows what really happens in a cluster, in order to say which losses and waits are acceptable. */
+export interface Truth {
+  onInit(name: string, boot: Boot): void
+  onKept(name: string, sender: Boot, receiver: Boot, isOwn: boolean): void
+  onVoters(boot: Boot, list: VoterList, sworm: string): void
+  onEnded(boot: Boot): void
+  onServing?(name: string, boot: Boot): void
+  onAppend?(value: number, boot: Boot): void
+  onAcknowledged?(name: string, value: number): void
+  onHeal?(): void
+  recordCalm?(sinceMs: number): void
+  /** Whether a call must succeed, provided that the cluster has not changed for the time of a failover. */
+  canServe?(name: string, caller: string): boolean
+}
+
+export class Cluster<T extends Truth = Truth> {
+  readonly plan: Conditions
   readonly program: Program
   readonly history: History
   readonly world: Simulation.World<Lists, unknown>
   /** The latest boot of each node. */
   readonly boots = new Map<string, Boot>()
   readonly allBoots: Array<Boot> = []
-  readonly truth: GroundTruth = new GroundTruth(this)
+  readonly truth: T
   readonly stepListeners = new Set<(occurrence: Occurrence) => void>()
   /** Called when gossip suspects a node that is alive. */
   onSuspicion: (node: string) => void = () => {}
@@ -63,9 +82,10 @@ export class Cluster {
   readonly #expectingCluster = new Set<string>()
   #lastInstance = 0
 
-  constructor(plan: Plan) {
+  constructor(plan: Conditions, program: Program, truthOf: (cluster: Cluster) => T) {
     this.plan = plan
-    this.program = programOf(plan.setup)
+    this.program = program
+    this.truth = truthOf(this)
     this.history = new History(isStrict(plan.setup), plan.setup === "gossip")
     this.world = new Simulation.World<Lists, unknown>({
       seed: plan.seed,
@@ -127,7 +147,12 @@ export class Cluster {
   }
 
   get servingHosts(): ReadonlyArray<string> {
-    return this.serving.filter((node) => node !== CLIENT_NODE)
+    return this.serving.filter((node) => this.program.isHost(node))
+  }
+
+  /** Returns the serving nodes whose programs can call a list. */
+  callersOf(name: string): ReadonlyArray<string> {
+    return this.serving.filter((node) => this.program.canCall(node, name))
   }
 
   /** Whether frames between two nodes were dropped at any time since `sinceMs`. */
@@ -165,7 +190,7 @@ export class Cluster {
     const boot: Boot = {
       node,
       machine,
-      isHost: node !== CLIENT_NODE,
+      isHost: this.program.isHost(node),
       sinceMs: this.nowMs,
       executions: [],
       livingPeers: new Set(),
@@ -193,7 +218,7 @@ export class Cluster {
       this.history.log.push({ atMs: this.nowMs, text })
       this.world.trace.remark(this.nowMs, text)
     })
-    return (boot.isHost ? this.program.layer(this.#probeOf(boot)) : this.program.layerClient).pipe(
+    return this.program.layerOf(node, this.#probeOf(boot)).pipe(
       Layer.provide(Layer.effectDiscard(this.#observe(boot))),
       Layer.provide(backend),
       Layer.provide(Layer.succeed(VirtualNetwork.VirtualNetwork)(this.#networkOf(boot))),
@@ -212,14 +237,14 @@ export class Cluster {
       },
       onRelease: (name, peer) => {
         this.list(name).holders.delete(node)
-        this.truth.onServing(name, this.boots.get(peer)!)
+        this.truth.onServing?.(name, this.boots.get(peer)!)
       },
       onKept: (name, peer, isOwn) => {
         this.world.trace.remark(this.nowMs, `${peer} keeps a snapshot of ${name} from ${node}`)
         if (!this.list(name).hasSnapshots) this.list(name).holders.add(peer)
         this.truth.onKept(name, boot, this.boots.get(peer)!, isOwn)
       },
-      onVoters: (list) => this.truth.onVoters(boot, list),
+      onVoters: (list, sworm) => this.truth.onVoters(boot, list, sworm),
       onRegistrarQuery: (name) => {
         const query: RegistrarQuery = { sinceMs: this.nowMs }
         this.list(name).registrarQueries.push(query)
@@ -247,7 +272,7 @@ export class Cluster {
       turns.push({ atMs: this.nowMs, node, instance: instances.get(name)!, epoch })
       holders.clear()
       holders.add(node)
-      this.truth.onServing(name, boot)
+      this.truth.onServing?.(name, boot)
     }
     return {
       onInit: (name, isEmpty) => {
@@ -260,9 +285,14 @@ export class Cluster {
         if (!isEmpty) this.#announce({ moment: "init", target: node })
         machine.work(this.plan.workMs.init)
       },
+      delayMs: () => {
+        const { nextDelayMs = 0 } = boot
+        boot.nextDelayMs = undefined
+        return nextDelayMs
+      },
       onHandler: (name, epoch, value) => {
         recordTurn(name, epoch)
-        if (value !== undefined) this.truth.onAppend(value, boot)
+        if (value !== undefined) this.truth.onAppend?.(value, boot)
         this.world.trace.note(this.nowMs, `${node} handles a call of ${name} with epoch ${epoch}`)
         machine.work(this.plan.workMs.handler)
       },
@@ -298,6 +328,8 @@ export class Cluster {
       const membership = yield* Membership.Membership
       const supervisor = yield* Supervisor.Supervisor
       boot.forget = nodeInternalsOf(membership)!.forget
+      boot.isReady = nodeInternalsOf(membership)!.isReady
+      boot.handoff = yield* Handoff.Handoff
       const onSynced = Effect.sync(() => {
         boot.isSynced = true
         this.#announce({ moment: "synced", target: boot.node })
@@ -316,7 +348,8 @@ export class Cluster {
     { boot: number, id, status, synced }: Membership.Member
   ): void {
     const boot = this.boots.get(id)
-    const isLivingHost = id !== observer && id !== CLIENT_NODE && synced && (status === "alive" || status === "suspect")
+    const isLivingHost = id !== observer && this.program.isHost(id) && synced &&
+      (status === "alive" || status === "suspect")
     if (isLivingHost) livingPeers.add(id)
     else livingPeers.delete(id)
     if (status === "dead" && this.plan.hasPartitions && this.wasCut(observer, id, 0)) cutOffPeers.add(id)
@@ -336,7 +369,7 @@ export class Cluster {
     const start = event._tag === "Started" && this.list(event.ref.name).starts.findLast((one) => one.node === node)
     if (start) {
       start.isUnused = false
-      this.truth.onServing(event.ref.name, boot)
+      this.truth.onServing?.(event.ref.name, boot)
     }
     if (event._tag !== "StateLost" && event._tag !== "StateDropped" && event._tag !== "StateUnreachable") return
     this.list(event.ref.name).lossReports.push({ atMs: this.nowMs, node, detail: event.detail })

@@ -5,7 +5,7 @@
 import type { Simulation } from "@sworm/sworm/testing"
 import type { Cluster, Occurrence } from "./cluster.ts"
 import type { Cut } from "./history.ts"
-import { type Action, type Aim, MAX_SILENCE_MS, type Step } from "./plan.ts"
+import { type Action, type Aim, MAX_SILENCE_MS, type Side, type Step } from "./plan.ts"
 
 /** The time for which a node runs and is reachable between two silences. */
 const MIN_GAP_MS = 1000
@@ -18,9 +18,9 @@ const POLL_MS = 10
 
 type Link = Pick<Cut, "from" | "to">
 
-const linksBetween = (sides: ReadonlyArray<string>, isOneWay: boolean): ReadonlyArray<Link> =>
+const linksBetween = (sides: ReadonlyArray<Side>, isOneWay: boolean): ReadonlyArray<Link> =>
   sides.flatMap((side, at) => {
-    const receivers = [...sides.filter((_, other) => isOneWay ? other > at : other !== at).join("")]
+    const receivers = sides.filter((_, other) => isOneWay ? other > at : other !== at).flatMap((other) => [...other])
     return [...side].flatMap((from) => receivers.map((to): Link => ({ from, to })))
   })
 
@@ -96,15 +96,20 @@ export class Faults {
   /** Returns `false` if the action is skipped. */
   #apply(action: Action, node: string, peer: string | undefined): boolean {
     if (!this.#isAllowed(action, node, peer)) return false
+    this.force(action, node, peer)
+    return true
+  }
+
+  /** Applies an action, however few hosts it leaves. */
+  force(action: Action, node: string, peer?: string): void {
     const duration = "forMs" in action ? ` for ${action.forMs} ms` : ""
     const hasPeer = action.kind === "cut" || action.kind === "mute" || action.kind === "reset"
     const subject = action.kind === "partition" ? action.sides.join(action.isOneWay ? " > " : " | ") : node
-    this.#cluster.truth.recordCalm(this.lastChangeMs)
+    this.#cluster.truth.recordCalm?.(this.lastChangeMs)
     this.lastChangeMs = this.#cluster.nowMs
     this.#cluster.note(`${action.kind} ${subject}${hasPeer ? ` to ${peer}` : ""}${duration}`)
     if (this.#isSilence(action)) this.#silentUntilMs.set(node, this.#cluster.nowMs + action.forMs)
     this.#execute(action, node, peer!)
-    return true
   }
 
   /** Whether no member, or no store, hears from the node during the action, which must not count as a death. */
@@ -248,7 +253,7 @@ export class Faults {
       network.heal(cut.from, cut.to)
       this.lastChangeMs = cut.untilMs = this.#cluster.nowMs
     }
-    this.#cluster.truth.onHeal()
+    this.#cluster.truth.onHeal?.()
     // Healing restores both directions of a link, which another cut may still cover.
     const reopened = [...this.#cuts].filter(({ from, to }) => network.isLinked(from, to))
     for (const { from, to } of reopened) network.cut(from, to)

@@ -27,6 +27,8 @@ export const MAX_SILENCE_MS = 3000
 /** The node that calls the lists without hosting them, in the seeds that have one. */
 export const CLIENT_NODE = "z"
 
+export type Side = string | ReadonlyArray<string>
+
 /** Something that happens to a node. Some actions also concern a peer of that node. */
 export type Action =
   /** Starts a node. Each turn of a cold node's event loop takes `turnMs` at first. */
@@ -38,12 +40,12 @@ export type Action =
    */
   | { readonly kind: "kill"; readonly backAfterMs?: number; readonly isReckless?: boolean }
   /**
-   * Cuts the links between the sides, each of which is a string of node ids. A node without a side reaches all others.
-   * A one-way partition drops only the frames from each side to the later sides.
+   * Cuts the links between the sides, each of which lists node ids, or is a string of one-letter ids.
+   * A node without a side reaches all others. A one-way partition drops only the frames from each side to the later sides.
    */
   | {
     readonly kind: "partition"
-    readonly sides: ReadonlyArray<string>
+    readonly sides: ReadonlyArray<Side>
     readonly isOneWay: boolean
     readonly forMs: number
   }
@@ -71,21 +73,25 @@ export interface Step {
   readonly operation: Action | Aim
 }
 
-export interface Plan {
+/** The part of a plan that holds throughout its script. */
+export interface Conditions {
   readonly seed: number
   readonly setup: Setup
-  readonly nodes: ReadonlyArray<string>
   /** The number of idle lists. A node merges a message of more than 256 names in several steps. */
   readonly idleNames: number
   /** The processor time of each `init` and of each handler. */
   readonly workMs: { readonly init: number; readonly handler: number }
-  readonly script: ReadonlyArray<Step>
   /** Whether the network may be partitioned, and the cluster may shrink to one host. */
   readonly hasPartitions?: boolean
   /** Replaces the default of a day, which no simulated partition outlasts. */
   readonly forgetAfterMs?: number | undefined
   /** The operator's remedy for a lost node, if the cluster needs one. Default `"forget"`. */
   readonly remedy?: "restart" | "forget"
+}
+
+export interface Plan extends Conditions {
+  readonly nodes: ReadonlyArray<string>
+  readonly script: ReadonlyArray<Step>
 }
 
 /** A round has one change of the cluster, and the faults that are aimed at that change. */

@@ -33,11 +33,12 @@ import { judge, type Violation } from "./checkers.ts"
 import { Clients } from "./clients.ts"
 import { Cluster } from "./cluster.ts"
 import { Faults } from "./faults.ts"
-import { LOST_STATE } from "./groundTruth.ts"
+import { GroundTruth, LOST_STATE } from "./groundTruth.ts"
 import type { History, LogLine } from "./history.ts"
 import { hasKillAndTwoFaults, isLossLogged, type KnownFailure, knownFailures } from "./knownFailures.ts"
 import { Operator } from "./operator.ts"
 import { CLIENT_NODE, type Plan, type Step } from "./plan.ts"
+import { programOf } from "./program.ts"
 
 /** The name under which the table of counts lists the aims that have hit each step. */
 export const AIMS = "aims"
@@ -73,7 +74,7 @@ const endOf = ({ atMs, operation }: Step): number => {
 }
 
 /** Counts what a seed has reached. */
-const situationsOf = ({ history, plan }: Cluster, { situations }: Operator): ReadonlyArray<Count> => {
+const situationsOf = (plan: Plan, history: History, { situations }: Operator): ReadonlyArray<Count> => {
   const cutsMs = history.cuts.map(({ sinceMs, untilMs }) => untilMs - sinceMs)
   const hasLostState = history.lists.values().some(({ stateLosses }) => stateLosses.length > 0)
   const reached = [
@@ -91,7 +92,7 @@ const situationsOf = ({ history, plan }: Cluster, { situations }: Operator): Rea
 
 /** Plays a plan, whether or not its seed is a known failure. */
 export const play = async (plan: Plan, verbose = false): Promise<SlowResult> => {
-  const cluster = new Cluster(plan)
+  const cluster = new Cluster(plan, programOf(plan.setup), (cluster) => new GroundTruth(cluster))
   const { history, world } = cluster
   world.trace.isVerbose = verbose
   const [faults, operator] = [new Faults(cluster), new Operator(cluster)]
@@ -138,7 +139,7 @@ export const play = async (plan: Plan, verbose = false): Promise<SlowResult> => 
     hash: world.trace.hash,
     trace: verbose ? [JSON.stringify({ ...plan, script: undefined }), ...world.trace.lines] : [],
     settledMs: Math.round(cluster.nowMs - calmMs),
-    counts: [...tally.counts, ...hits, ...plan.hasPartitions ? situationsOf(cluster, operator) : []]
+    counts: [...tally.counts, ...hits, ...plan.hasPartitions ? situationsOf(plan, history, operator) : []]
   }
 }
 

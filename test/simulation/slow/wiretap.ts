@@ -22,7 +22,7 @@ export interface Listener {
   /** Reports that `peer` has confirmed a snapshot, which is either this node's own or passed on. Only gossip reports it. */
   readonly onKept: (name: string, peer: string, isOwn: boolean) => void
   /** Reports a list of voters that this node has sent or received. */
-  readonly onVoters: (list: VoterList) => void
+  readonly onVoters: (list: VoterList, sworm: string) => void
 }
 
 const messagesOf = (channel: number, frame: Uint8Array): ReadonlyArray<ReadonlyArray<unknown>> =>
@@ -44,6 +44,11 @@ export const tap = (transport: Transport, isStrict: boolean, listener: Listener)
   const responseReaders = new Map<unknown, (reply: unknown) => void>()
   let [hasContact, hasRegistry] = [false, false]
 
+  const reportVoters = (body: unknown): void => {
+    const { report, sworm } = Method.voters.body.decode(body)
+    listener.onVoters(report.list, sworm)
+  }
+
   const awaitResponse = (to: string, id: unknown, method: unknown, body: unknown): void => {
     // A spare copy is no replica: no claim lists it, and it is dropped as soon as a listed replica responds.
     const sending = [Method.keep, Method.patch, Method.patchParts, Method.bequeath]
@@ -61,10 +66,13 @@ export const tap = (transport: Transport, isStrict: boolean, listener: Listener)
           if (outcome === "kept") listener.onKept(sent[at]!.name, to, true)
         }
       })
-    } else if (method === Method.voters.number) listener.onVoters(Method.voters.body.decode(body).report.list)
+    } else if (method === Method.voters.number) reportVoters(body)
     else if (method === Method.rollCall.number) {
+      const asked = Method.rollCall.body.decode(body).sworms
       responseReaders.set(id, (reply) => {
-        for (const { report } of Method.rollCall.reply.decode(reply).sworms) if (report) listener.onVoters(report.list)
+        for (const [at, { report }] of Method.rollCall.reply.decode(reply).sworms.entries()) {
+          if (report) listener.onVoters(report.list, asked[at]!.sworm)
+        }
       })
     }
   }
@@ -95,9 +103,7 @@ export const tap = (transport: Transport, isStrict: boolean, listener: Listener)
     // In a response, the third field says whether the request has succeeded.
     if (kind === RESPONSE && method === true) responseReaders.get(id)?.(body)
     if (kind === RESPONSE) responseReaders.delete(id)
-    if (kind === REQUEST && method === Method.voters.number) {
-      listener.onVoters(Method.voters.body.decode(body).report.list)
-    }
+    if (kind === REQUEST && method === Method.voters.number) reportVoters(body)
     if (kind === RESPONSE) registrarQueries.get(id)?.()
     if (kind === REQUEST && isOffer(method)) receivedOffers.add(`${from} ${id}`)
     if (kind === REQUEST && isCommit(method)) listener.onStep("commit", from)
