@@ -1,11 +1,14 @@
 /**
- * Nodes of `defaultNode.ts`, each in a network namespace of its own. Like nodes on separate machines, they can't prove each
- * other's deaths.
+ * Nodes of `defaultNode.ts`, each in a network namespace of its own and with its own id of the kernel's boot. Sworm
+ * therefore takes them for separate machines, which can't prove each other's deaths.
  */
 import { Effect, type Scope } from "effect"
+import { randomUUID } from "node:crypto"
+import { join } from "node:path"
 import { fileURLToPath } from "node:url"
 import { type Ran, sworm } from "../adapters/observe/command.ts"
 import { TOKEN } from "../support/secrets.ts"
+import { temporaryFiles } from "../support/temporaryFiles.ts"
 import type { Commands, Settings } from "./defaultNode.ts"
 import {
   type CommandFailed,
@@ -28,6 +31,12 @@ export interface DefaultNode extends TestNode<Commands> {
 export const defaultProgram: string = fileURLToPath(new URL("defaultNode.ts", import.meta.url))
 const OBSERVED_AT = "127.0.0.1:4101"
 
+/** A client calls the lists without hosting them. */
+export type Role = "host" | "client"
+
+/** Runs a command with the boot id in the file `$0`. Only that command sees the mount, since `ip netns exec` unshares them. */
+const WITH_BOOT_ID = `mount --bind "$0" /proc/sys/kernel/random/boot_id && exec "$@"`
+
 export const formCluster = (
   nodes: ReadonlyArray<TestNode<Commands>>
 ): Effect.Effect<true, NeverCame | CommandFailed | NodeGone> =>
@@ -44,11 +53,14 @@ export const hasLogged = (node: DefaultNode, pattern: RegExp): Effect.Effect<str
 export class Machines {
   readonly #wires: Switch
   readonly #nodes = new Map<string, DefaultNode>()
+  /** A folder with the boot id of each machine. */
+  readonly #bootIds: string
   readonly ids: ReadonlyArray<string>
 
   private constructor(wires: Switch) {
     this.#wires = wires
     this.ids = wires.hosts.map((_, index) => "abcdefg"[index]!)
+    this.#bootIds = temporaryFiles(Object.fromEntries(this.ids.map((id) => [id, randomUUID()])))
   }
 
   static make(count: number): Effect.Effect<Machines, NotPermitted, Scope.Scope> {
@@ -61,13 +73,17 @@ export class Machines {
   }
 
   /** Starts a node without waiting for it. */
-  launch(id: string): Effect.Effect<DefaultNode, NodeGone, Scope.Scope> {
+  launch(id: string, role: Role = "host"): Effect.Effect<DefaultNode, NodeGone, Scope.Scope> {
     const index = this.ids.indexOf(id)
     const { via } = this.#wires.hosts[index]!
     const peers = this.#wires.hosts.map(({ address }) => `${address}:4100`)
     const observe = { listen: OBSERVED_AT, token: TOKEN }
     const settings: Settings = { listen: peers[index]!, peers, secret: SECRET, tls: false, observe }
-    const spawning = { program: defaultProgram, args: ["--settings", JSON.stringify(settings)], via }
+    const spawning = {
+      program: defaultProgram,
+      args: ["--settings", JSON.stringify(settings), ...role === "client" ? ["--client"] : []],
+      via: [...via, "sh", "-c", WITH_BOOT_ID, join(this.#bootIds, id)]
+    }
     return Effect.map(launch<Commands>(three[index % three.length]!, { id }, spawning), (launched) => {
       const node: DefaultNode = { ...launched, sworm: (...args) => sworm(OBSERVED_AT, args, undefined, {}, via) }
       this.#nodes.set(id, node)
@@ -75,8 +91,8 @@ export class Machines {
     })
   }
 
-  start(id: string): Effect.Effect<DefaultNode, NodeGone | NeverCame, Scope.Scope> {
-    return Effect.tap(this.launch(id), isReady)
+  start(id: string, role: Role = "host"): Effect.Effect<DefaultNode, NodeGone | NeverCame, Scope.Scope> {
+    return Effect.tap(this.launch(id, role), isReady)
   }
 
   /** Starts the nodes one after another, so that their ids are in the order of their seniority. */
