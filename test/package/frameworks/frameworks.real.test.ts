@@ -1,5 +1,5 @@
 // Nightly only.
-// Runs the examples of docs/frameworks.md in their real frameworks, with the packed package and Chromium. The package is
+// Runs the servers of examples/frameworks in their real frameworks, with the packed package and Chromium. The package is
 // built from the last commit. Needs npm's registry.
 import { Effect } from "effect"
 import { exec } from "node:child_process"

@@ -1,13 +1,11 @@
 /**
- * Writes a project from the code blocks of docs/frameworks.md, as a reader of that page would.
+ * Writes a project from the code blocks of examples/frameworks/README.md, as a reader of that page would.
  *
- * `npm test -- package/frameworks` runs the code of the page on frameworks (docs/frameworks.md) in Chromium, with a
- * package that is built from your last commit. The test installs the frameworks in a temporary folder, with the
- * versions in this file.
+ * `npm test -- package/frameworks` runs the code of that page in Chromium, with a package that is built from your last
+ * commit. The test installs the frameworks in a temporary folder, with the versions in this file.
  */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs"
 import { dirname, join } from "node:path"
-import { textOf } from "../../../scripts/manual.ts"
 import { root } from "../../../scripts/run.ts"
 
 const { devDependencies } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {
@@ -33,7 +31,7 @@ export const packages: ReadonlyArray<string> = [
   ...["@types/node", "@types/react", "effect", "react", "react-dom", "typescript", "vite"].map(pinned)
 ]
 
-const page = textOf("frameworks")
+const page = readFileSync(join(root, "examples/frameworks/README.md"), "utf8")
 
 /** The code of each block that names its file. */
 export const manualFiles: Readonly<Record<string, string>> = Object.fromEntries(
