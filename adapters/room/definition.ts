@@ -39,12 +39,22 @@ export interface Room<Join extends Rpc.Any, Data, Event, Presence, OwnerServices
    * Sends an event to the open connections, or to some of them. Clients receive the event once the turn is stored, and
    * never if the turn is rolled back. Change the state and emit in the same turn, so that each snapshot matches the
    * events that follow it.
+   *
+   * Each id in `to` or `except` adds 9 bytes to a replay, and an event together with its ids must fit 128 KiB. An event
+   * that you emit separately for each connection counts once for each connection. Each event also takes up to two
+   * writes to a collection, which count towards the limits of a turn (docs/api/options.md#limits).
    */
   readonly emit: (self: RoomOwner, event: Event, audience?: Audience) => Effect.Effect<void>
   /**
    * Sends a signal to the clients that are online, or to some of them. A signal is not stored and needs no turn, so `run`
    * can send it directly. It leaves immediately, even if its turn is rolled back later. It arrives at most once, and is
    * never replayed. The room needs the option `signal`.
+   *
+   * A client gets the signals that are sent after its `connect` or its resume, in order. A signal never overtakes an
+   * event that is already stored. An invalid signal rolls its turn back, or crashes the room if `run` has sent it.
+   *
+   * A client gets no signal after `kick`, even while the kick is not stored yet. During a network partition, an
+   * outdated instance of the room doesn't know of later kicks, and can still send signals to the clients on its side.
    */
   readonly signal: (self: RoomOwner, signal: Signal, audience?: Audience) => Effect.Effect<void>
   /** Returns the open connections, the oldest first. The list includes connections that are in their grace period. */
@@ -52,6 +62,8 @@ export interface Room<Join extends Rpc.Any, Data, Event, Presence, OwnerServices
   /**
    * Returns the connection from which the current message came. The message needs the middleware `Room.Member` or
    * `Room.Connected`. If the room has an `owner`, the message also needs the middleware of `join`.
+   *
+   * It succeeds only while the connection is open.
    */
   readonly caller: (
     self: RoomOwner
@@ -149,6 +161,9 @@ const makeRemoteExtension = (
  * The type needs a state, and its sworm needs `durable: true`. Throws
  * `InvalidInput` if an option is invalid.
  *
+ * If you remove `Room.from`, the process keeps its state, and no further `close` runs. The room's stored connections
+ * and events stay in hidden collections until the process is deleted.
+ *
  * @example
  * ```ts
  * import { Schema } from "effect"
@@ -224,12 +239,20 @@ export interface Hooks<T extends AnyRoom, RConnect, RSnapshot, RClose> {
    * Runs once for each new connection, and not when a client resumes one. It returns the connection's data, or fails
    * with the error of `join` to reject the client. The new client doesn't receive the events that this hook emits, since
    * its snapshot follows them. You can omit this hook if the room's `connection` has no required fields.
+   *
+   * A client that its own `connect` kicks still gets its snapshot and the current presence. To show the client nothing,
+   * fail instead.
    */
   readonly connect?: (
     joining: { readonly id: number; readonly payload: Rpc.Payload<TypesOf<T>["join"]> },
     self: Sworm.SelfOf<T>
   ) => Effect.Effect<TypesOf<T>["data"], Rpc.Error<TypesOf<T>["join"]>, RConnect>
-  /** Returns the state with which a client begins. It runs after `connect`, and again if the client has missed too much. */
+  /**
+   * Returns the state with which a client begins. It runs after `connect`, and again if the client has missed too much.
+   *
+   * A snapshot must fit into one frame between nodes, or `join` fails with a `CallError`, unless the client's server
+   * also runs the room.
+   */
   readonly snapshot: (
     connection: RoomConnection<TypesOf<T>["data"]>,
     self: Sworm.SelfOf<T>
@@ -237,6 +260,13 @@ export interface Hooks<T extends AnyRoom, RConnect, RSnapshot, RClose> {
   /**
    * Commits exactly once for each connection, unless the process is deleted. `connections` no longer lists the
    * connection. If this hook dies, its turn is rolled back, and it is retried with growing delays.
+   *
+   * The same applies if the hook hangs until its turn times out, or emits an invalid event. The delays grow to five
+   * minutes. The client is disconnected regardless, and other closes continue.
+   *
+   * If the hook leaves a state that doesn't fit its schema, the room crashes, as for any handler, and the hook is
+   * retried with growing delays. `connections` can then list the connection until the hook succeeds, and a client that
+   * has left counts as `"Lost"`.
    */
   readonly close?: (
     closed: RoomConnection<TypesOf<T>["data"]> & { readonly reason: CloseReason },
@@ -256,6 +286,9 @@ export interface HiddenHandlers<RJoin, RClose> {
 /**
  * Returns the handlers of a room's hidden messages, which run the given hooks. Spread the result into the `handlers` of
  * `toLayer`. `connect` and `snapshot` can use the services that the middleware of `join` provides.
+ *
+ * Each committed `connect` has exactly one committed `close`, unless the process is deleted or `Room.from` is removed.
+ * Hooks are turns, so their effects outside Sworm can repeat.
  *
  * @example
  * ```ts

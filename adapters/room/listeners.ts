@@ -10,7 +10,12 @@ export interface RoomListener<in State, in Event, in E = unknown, in Signal = un
   readonly snapshot?: ((state: State) => void) | undefined
   /** Receives each event that follows the latest snapshot, once and in order. */
   readonly event?: ((event: Event) => void) | undefined
-  /** Receives the signals that arrive while the client is online, each at most once. */
+  /**
+   * Receives the signals that arrive while the client is online, each at most once.
+   *
+   * A `"live"` client also misses signals while it reopens its stream: after a token has expired, and over HTTP
+   * whenever the page adds or removes a view or a room.
+   */
   readonly signal?: ((signal: Signal) => void) | undefined
   /**
    * Runs when the store has ended, with its error, or with `undefined` if the client was closed. The listener stays

@@ -32,6 +32,8 @@ const ConnectedBase: RpcMiddleware.ServiceClass<
  * The middleware of a message that also serves callers without a connection, such as spectators. **It rejects nobody**:
  * it only lets the handler use `caller`, which fails with `NotConnected`. To require a connection, use `Member`. Provide
  * `Room.layer` to the layer of the process type.
+ *
+ * Use it for an exposed message that any caller may send, such as a plain HTTP client.
  */
 export class Connected extends ConnectedBase {}
 
@@ -50,6 +52,14 @@ const MemberBase: RpcMiddleware.ServiceClass<
  * or rejected, gets `NotConnected`, and the handler doesn't run. The handler can use `caller`.
  *
  * The message also needs the middleware of `join`, in any order. Provide `Room.layer` to the layer of the process type.
+ *
+ * `Member` checks the connection after all other middleware, directly before the handler. It doesn't work on `join`, on
+ * a view, or outside a room.
+ *
+ * - A retry with an idempotency key gets its first response, even if the connection has closed since. A rejection is
+ *   not remembered, so the client can use the same key after it has joined again.
+ * - A stream is checked when it opens, and a later kick doesn't end the stream.
+ * - Timers, stored sends and calls from your backend have no connection, so give them messages of their own.
  */
 export class Member extends MemberBase {}
 

@@ -19,11 +19,25 @@ export interface RoomSchemas<
   /**
    * Declares how clients join. Its payload goes to `connect`, its middleware and error can reject a client, and its
    * `success` is the schema of the snapshot. Its tag is not used.
+   *
+   * Its middleware also runs when a client sets its presence or leaves, and sees the room's internal messages, so check
+   * the payload of `join` in `connect`. If `allow` or that middleware rejects a client at a recheck, the client gets no
+   * more events, and its connection closes after `grace` unless the client resumes with a valid login.
    */
   readonly join: Join
-  /** The schema of the events that the room emits. */
+  /**
+   * The schema of the events that the room emits.
+   *
+   * A client that can't decode an event logs one warning, skips the following events, and requests a snapshot. The
+   * store stays `"live"`, and its calls and presence keep working.
+   */
   readonly event: Event
-  /** The schema of the room's signals, such as reactions or ticks, which are not stored. Default: no signals. */
+  /**
+   * The schema of the room's signals, such as reactions or ticks, which are not stored. Default: no signals.
+   *
+   * A page whose program declares no `signal` ignores signals. A page that can't decode a signal skips it, and logs one
+   * warning.
+   */
   readonly signal?: Signal | undefined
   /**
    * A struct for the data that `connect` returns, such as a user's name.
@@ -38,6 +52,11 @@ export interface RoomSchemas<
    *
    * Presence is not stored. The fields that `connection` declares always come from the server, and each client sets the
    * others. Default: no presence.
+   *
+   * If the client's own fields are all optional, the client appears in `peers` as soon as it joins. Otherwise it
+   * appears with its first `setPresence`. The client stays until its connection closes. After a room has moved, `peers`
+   * can be incomplete for a moment, until the clients have sent their presence again. A peer whose presence can't be
+   * decoded is missing from `peers`.
    */
   readonly presence?: Presence | undefined
   /**
@@ -83,6 +102,9 @@ export interface RoomLimits {
    * How far a slow client may fall behind the room's events. Past this limit, the client resumes its connection with a
    * new snapshot. Past a quarter of the limit, it loses its signals. All clients of a room on one web server share
    * this memory. Default 4 MiB.
+   *
+   * A large burst of signals, or a slow web server, can cause that loss for any client. A metric counts these losses
+   * (docs/api/metrics.md#room-metrics).
    */
   readonly maxLagBytes?: number | undefined
 }

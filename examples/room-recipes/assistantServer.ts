@@ -1,4 +1,4 @@
-/** Implements the assistant. docs/rooms.md#stream-the-answer-of-a-language-model explains the design. */
+/** Implements the assistant. README.md explains the design. */
 import { Context, Effect, Latch, Layer, Ref, Stream } from "effect"
 import { Collection, Process, Sworm } from "@sworm/sworm"
 import * as Room from "@sworm/sworm/room"

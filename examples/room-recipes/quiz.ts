@@ -1,4 +1,4 @@
-/** A quiz for thousands of viewers. docs/rooms.md#a-large-audience explains the design. */
+/** A quiz for thousands of viewers. README.md explains the design. */
 import { Array, Effect, Layer, Ref, Schedule, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Collection, Process, Sworm } from "@sworm/sworm"
