@@ -14,7 +14,11 @@ import { UnsavedEdits } from "./unsavedEdits.ts"
 
 /** The options of `Yjs.bind`. */
 export interface BindOptions {
-  /** The awareness whose states, such as cursors, the editors of the document share. Default: none. */
+  /**
+   * The awareness whose states, such as cursors, the editors of the document share. Default: none.
+   *
+   * An awareness state must fit `maxPresenceBytes` as Base64. A larger state is not sent, and the page logs a warning.
+   */
   readonly awareness?: Awareness | undefined
   /**
    * The user whose edits the `Y.Doc` has, as the document's `owner` names that user.
@@ -56,8 +60,8 @@ export interface Binding<out E> {
   /** Returns a Yjs update that includes all unsaved edits, if there are any. It also works after the binding has ended. */
   readonly unsavedUpdate: () => Uint8Array | undefined
   /**
-   * Waits up to 20 seconds for unsaved edits, and then ends the binding. Resolves to whether all edits are saved.
-   * Destroying the `Y.Doc` closes its binding, too.
+   * Waits up to 20 seconds for unsaved edits, and then ends the binding. Resolves to whether all edits are saved, and
+   * logs a warning if they aren't. Destroying the `Y.Doc` closes its binding, too.
    */
   readonly close: () => Promise<boolean>
 }
@@ -316,6 +320,13 @@ class DocumentBinding {
  * Keeps a `Y.Doc` in sync with the stored document of this name, which must exist. The `Y.Doc` may already have content,
  * for example from IndexedDB. The binding uploads all content that the server lacks as the current user. If the document has a
  * login, give the client its `user`, so that one user's content is never uploaded as another user.
+ *
+ * Unlike a room's store, a binding retries at least every 30 seconds, and is not `"ended"`, after `NotAllowed`,
+ * `NotRegistered` or a middleware's error. A large update travels in parts, and arrives as one change.
+ *
+ * Because open pages and local copies upload whatever the server lacks, they repair a document after you have restored
+ * a backup. If the backup lacks the document, and it is created again, its bindings end with `DocumentReplaced`
+ * instead.
  *
  * @example
  * ```ts

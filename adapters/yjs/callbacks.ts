@@ -6,7 +6,13 @@ import { warnOfProcess } from "../../src/services/extensionPoints.ts"
 import type { TimerSelf } from "./serverProtocol.ts"
 import { encodeIntegrated, MAX_MERGED_UPDATES } from "./updates.ts"
 
-/** A function of the application. If it returns an effect or a promise, Sworm waits for the result. */
+/**
+ * A function of the application. If it returns an effect or a promise, Sworm waits for the result.
+ *
+ * `initial` and `onChange` run on the document's node, with the services of the layer, and without a user. A call that
+ * takes more than a minute is interrupted, and counts as failed. The node logs a function's failures at most every 10
+ * seconds, and counts them all in `sworm_document_hook_failures_total`.
+ */
 export type DocumentCallback<Args extends ReadonlyArray<unknown>, E, R> =
   | ((...args: Args) => Effect.Effect<unknown, E, R>)
   | ((...args: Args) => void)

@@ -7,6 +7,10 @@
  * - A binding keeps every other edit, and reports why that edit is unsaved.
  * - An update that is invalid or too large changes nothing.
  *
+ * A document's process stores each update, and compacts the updates when they outweigh the document. Loading and
+ * compacting block the node's thread while Yjs decodes or encodes the document. Yjs also keeps a clock for each `Y.Doc`
+ * that has ever edited the document, and each edit takes time in proportion to their number.
+ *
  * @module yjs
  */
 export { bind, type Binding, type BindingSnapshot, type BindOptions, type DocumentStatus } from "./binding.ts"

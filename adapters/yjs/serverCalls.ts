@@ -13,6 +13,8 @@ export interface EditOptions {
   /**
    * An idempotency key of up to 512 bytes. The document ignores each later edit with the same key, for as long as the document
    * exists. Default: none.
+   *
+   * A rejected edit doesn't use up its key.
    */
   readonly key?: string | undefined
 }
@@ -98,7 +100,12 @@ const editCopy = <E, R>(
  * merged with concurrent ones like those of a page. When the effect succeeds, the edits are stored, and are on their way to the
  * open pages. If `change` fails, nothing is stored.
  *
- * The effect retries lost calls by itself. If you may repeat the whole edit, for example in a job that is retried, pass a `key`.
+ * `change` may return an effect or a promise. Two concurrent edits can both find that a paragraph is missing, and both insert
+ * it, unless they have the same `key`. Each edit copies the whole document, so make related changes in one edit.
+ *
+ * The effect retries each of its calls up to eight times. If it still fails with a `CallError` whose `mayHaveRun` is `true`,
+ * the edit may be stored. `SwormError.retrySafely` repeats such an edit only if the edit has a key. If you may repeat the whole
+ * edit, for example in a job that is retried, pass a `key`.
  *
  * @param client - The client of the document's process, as in `docs.client(Doc, "notes")`.
  *

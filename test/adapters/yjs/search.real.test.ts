@@ -1,8 +1,9 @@
 // Nightly only.
-// The manual's recipe for a search table, on PostgreSQL.
+// The search table of examples/yjs-search, on PostgreSQL.
 import { assert } from "@effect/vitest"
 import { Effect, Fiber, Layer } from "effect"
 import { SqlClient } from "effect/sql"
+import { readFileSync } from "node:fs"
 import { join } from "node:path"
 import { pathToFileURL } from "node:url"
 import type * as Y from "yjs"
@@ -10,13 +11,15 @@ import * as Postgres from "@sworm/sworm/postgres"
 import * as Room from "@sworm/sworm/room"
 import * as Setup from "@sworm/sworm/setup"
 import * as Yjs from "@sworm/sworm/yjs"
-import { textOf as pageOf } from "../../../scripts/manual.ts"
+import { root } from "../../../scripts/run.ts"
 import { snippetsOf, writeSnippets } from "../../../scripts/snippets.ts"
 import { timeout_ms, waitUntil } from "../../cluster/wait.ts"
 import { startServer, withPostgres } from "../postgres/servers.ts"
 import { becomes } from "../../cluster/wait.ts"
 import { needing } from "../../support/needs.ts"
 import type { Auth, Program } from "./programs.ts"
+
+const PAGE = "examples/yjs-search/README"
 
 type Task = Effect.Effect<void, unknown, Layer.Success<Program["service"]["layer"]> | SqlClient.SqlClient>
 
@@ -32,7 +35,7 @@ interface Recipe {
 }
 
 const importRecipe = async (page: string): Promise<Recipe> => {
-  const folder = join(writeSnippets(snippetsOf("docs/yjs.md", page), "search"), "docs/yjs")
+  const folder = join(writeSnippets(snippetsOf(`${PAGE}.md`, page), "search"), PAGE)
   const files = ["doc.ts", "docServer.ts", "search.ts"].map((file) => import(pathToFileURL(join(folder, file)).href))
   return Object.assign({}, ...await Promise.all(files))
 }
@@ -46,7 +49,7 @@ const bodies = Effect.map(
 
 /** Starts a database, and returns the recipe together with layers for nodes with and without `onChange`. */
 const prepare = Effect.gen(function* () {
-  const [page, { url }] = [pageOf("yjs"), yield* startServer()]
+  const [page, { url }] = [readFileSync(join(root, `${PAGE}.md`), "utf8"), yield* startServer()]
   const recipe = yield* Effect.promise(() => importRecipe(page))
   const { Auth, Doc, DocLayer, Docs } = recipe
   const nodeWith = (layer: Recipe["DocLayer"]) =>
