@@ -11,6 +11,9 @@ import { CONNECTING, type ViewSnapshot, type ViewStore } from "../remote/viewSta
  * Subscribes to a view while the component is mounted, and rerenders the component after each change. If `store` is
  * missing, and during server-side rendering, the snapshot has no value and its `connection` is `"connecting"`.
  *
+ * `useView(undefined)` follows nothing, which lets a component subscribe conditionally. Server-side rendering opens no
+ * connection.
+ *
  * @example
  * ```ts
  * import { Schema } from "effect"

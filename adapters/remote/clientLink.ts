@@ -21,10 +21,26 @@ export interface ConnectOptions {
   /**
    * The URL at which `Web.layer` is served, either absolute (`https://chat.example/rooms`) or relative to the page
    * (`/rooms`).
+   *
+   * A page replaces its WebSocket when it doubts the socket's cookies, without disturbing its stores, rooms and calls.
+   * If the new handshake fails and this URL has a query, such as a single-use ticket, the client returns to its old
+   * socket and that socket's cookies. Outside browsers, only `Remote.reconnect` replaces a socket. A change of the user
+   * always drops the old socket, so create a new client with a new ticket after that, or after a broken connection.
    */
   readonly url: string
   /**
    * The transport, `"websocket"` or `"http"`. Default: a WebSocket, or HTTP if the server does not accept WebSockets.
+   *
+   * If the server ignores the handshake, the decision for HTTP takes three seconds and five round trips.
+   *
+   * Over HTTP, each call and each stream of a message is one request, and a browser's views and rooms share one. When a
+   * store is added or removed, all stores reopen, and each view loads its whole value again. Stores get a request each
+   * if the server rejects the shared request, or beyond 1,000 stores or 1 MiB of requests.
+   *
+   * When a reused HTTP connection breaks, a browser may resend a `POST` without telling the application. The server
+   * recognizes the second request of a typed client's call, and fails the call with `mayHaveRun: true`. Another server,
+   * or one that is shutting down, can't recognize that request, so give an idempotency key to a message that must never
+   * run twice.
    */
   readonly protocol?: "websocket" | "http" | undefined
   /**
@@ -39,6 +55,10 @@ export interface ConnectOptions {
   /**
    * The id of the user whom the page's cookies identify, or `""` for a visitor. Without this option, the server ignores the
    * cookies of the client's WebSocket, also outside a browser. Report later logins and logouts with `Remote.setUser`.
+   *
+   * Only a page's first `user` counts. Pass this option also if a proxy, or the middleware of your framework, turns the
+   * login cookie into a header. Without the option, the server removes the socket's cookies before your Effect
+   * middleware runs.
    */
   readonly user?: string | undefined
   /** How long a call may wait for a server before it fails with `Unreachable`. Default 20 seconds. */

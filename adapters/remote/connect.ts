@@ -134,7 +134,8 @@ const makeEffectClient = ({ create, list, methods, view }: TypeClient): object =
  * Returns a client for the exposed messages. Its connection opens with the first call, and ends with the scope. Given an
  * object of several declarations, it returns an object of clients that share one connection to `Web.layerAll`.
  *
- * The client side of a middleware runs if its `RpcMiddleware.layerClient` is provided to this effect.
+ * The client side of a middleware runs if its `RpcMiddleware.layerClient` is provided to this effect. Otherwise it
+ * doesn't run, even if the middleware declares `requiredForClient`.
  *
  * @example
  * ```ts

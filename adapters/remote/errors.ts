@@ -22,6 +22,10 @@ const UnreachableBase: ErrorClass<
 /**
  * The server did not respond. If `mayHaveRun` is `false`, the call never started. Otherwise its outcome is unknown.
  * Read-only messages and messages with a `primaryKey` are retried automatically before they fail with this error.
+ *
+ * With `mayHaveRun: false`, the client reached no server within `connectTimeout`, or Sworm rejected the request.
+ * `Remote.retrySafely` and `Remote.isRetryable` treat that error as safe to retry, unless you have closed the client or
+ * its user has changed. With `true`, the connection broke or a proxy responded.
  */
 export class Unreachable extends UnreachableBase {
   /** Returns this error for a call that may have run. @internal */

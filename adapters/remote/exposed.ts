@@ -119,7 +119,15 @@ export type RemoteClient<T extends Process.Any, Tags extends string> = {
 export type CreateSchema<T extends Process.Any, C extends Creatable> = C extends Schema.Struct.Fields ? Schema.Struct<C>
   : T["args"]
 
-/** Selects a page of names, sorted in UTF-8 byte order. */
+/**
+ * Selects a page of names, sorted in UTF-8 byte order.
+ *
+ * `list` reads the same names as the sworm's own `list`, including those of sleeping processes. The server reads a
+ * limited number of names to fill one page (docs/api/options.md#limits). If `allow` rejects them all, the call fails
+ * with `Timeout`. To avoid that, give each user's processes a prefix, such as `"ada/"`, and list by that prefix.
+ *
+ * The call also fails with `Timeout` if the database of a durable sworm is unavailable.
+ */
 export interface ListQuery {
   readonly prefix?: string | undefined
   /** The `next` cursor of the previous page. */

@@ -42,6 +42,8 @@ export interface PromiseCallOptions extends AbortOptions {
    * Delays the response for up to 5 seconds, until this client's view stores for the process reflect the call's change.
    *
    * Each of those stores fetches its whole value again. Default `false`.
+   *
+   * The call also stops waiting if the view is unchanged, or loses its connection.
    */
   readonly waitForViews?: boolean | undefined
 }

@@ -6,7 +6,7 @@ export interface AbortOptions {
   /**
    * Aborts the call or stream, and interrupts its handler.
    *
-   * The promise rejects with the signal's reason, but the call may already have been executed.
+   * The promise rejects with the signal's reason, even if you use `result`, but the call may already have been executed.
    */
   readonly signal?: AbortSignal | undefined
 }

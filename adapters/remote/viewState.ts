@@ -7,9 +7,16 @@
 export interface ViewSnapshot<out A, out E> {
   /**
    * The latest value, which stays available while the connection is broken. It is `undefined` before the first value.
+   *
+   * Unchanged parts of a value keep their object identity, so React's `memo` can skip them.
    */
   readonly value: A | undefined
-  /** Why the view is not `"live"`, once that is known. */
+  /**
+   * Why the view is not `"live"`, once that is known.
+   *
+   * In an ended store, this is `NotAllowed`, a middleware's error or a `CallError`. After the client's `close()`, it is
+   * `undefined`.
+   */
   readonly error: E | undefined
   /**
    * The status of the subscription.
@@ -20,6 +27,9 @@ export interface ViewSnapshot<out A, out E> {
    *   automatically.
    * - `"ended"`: the server has rejected the subscription, or the client was closed. Call `retry` to subscribe again. If
    *   the server's check of the login has failed, rather than denied access, the store also keeps asking by itself.
+   *
+   * A store that is `"reconnecting"` keeps retrying indefinitely. With the default timings, it notices within 15
+   * seconds that the server can't reach the process.
    */
   readonly connection: "connecting" | "live" | "reconnecting" | "ended"
 }

@@ -19,7 +19,16 @@ export interface RemoteCall {
   readonly headers: Headers.Headers
 }
 
-/** Decides whether a web client may make a call. With `false`, the call fails with `NotAllowed`. */
+/**
+ * Decides whether a web client may make a call. With `false`, the call fails with `NotAllowed`.
+ *
+ * Return `false` for an invalid login, and fail only if the function can't decide, as during a restart of your
+ * database. Both deny access, but after a failure, stores keep asking.
+ *
+ * If `allow` fails or the middleware of a room's `join` dies, the error is `NotAllowed` or `Crashed`. A live store
+ * becomes `"ended"` after `connectTimeout`, and a new store immediately, but both keep retrying. The streams of
+ * `follow` and `Remote.connect` fail when a store would end.
+ */
 export type Allow = (call: RemoteCall) => Effect.Effect<boolean>
 
 /** The user's `allow` function, and the logger for its failures. */

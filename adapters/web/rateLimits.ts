@@ -4,7 +4,16 @@ import { hash64 } from "../../src/protocol/rules/hash.ts"
 import { OrderedMap } from "../../src/protocol/table/orderedMap.ts"
 import { InvalidInput } from "../../src/SwormError.ts"
 
-/** How many calls each client may make. Each server counts the calls at each of its paths separately. */
+/**
+ * How many calls each client may make. Each server counts the calls at each of its paths separately.
+ *
+ * The counts are in memory, and include `create` and `list`. A call above the limit fails with a `CallError` with the
+ * code `MailboxFull` and `mayHaveRun: false`, or with the status 503 over plain HTTP. `Remote.retrySafely` retries such
+ * a call. A later call can succeed in the meantime, so wait for each response if the order matters.
+ *
+ * The limit never ends a subscription. For expensive streams, or for a limit across servers, check a quota in a
+ * middleware.
+ */
 export interface RateLimitOptions {
   /**
    * The maximum number of calls per second. A client that has been idle may make that many calls in one burst.
@@ -12,13 +21,24 @@ export interface RateLimitOptions {
    * Views, streams, and joining or leaving a room don't count.
    */
   readonly perSecond: number
-  /** The maximum number of presence updates per second, which are counted separately from calls. Default 100. */
+  /**
+   * The maximum number of presence updates per second, which are counted separately from calls. Default 100.
+   *
+   * A client that exceeds this limit sends its latest presence again after a second.
+   */
   readonly presencePerSecond?: number | undefined
   /**
    * Identifies the client by the headers of a call.
    *
    * All calls with the same key share one limit, over WebSockets and HTTP. A call for which the function returns
    * `undefined` gets the default. Default: each WebSocket has its own limit, and HTTP requests have none.
+   *
+   * Use a key to limit HTTP requests, to count all sockets of a user together, or to distinguish the users of a backend
+   * that has only one socket: `key: (headers) => headers["x-real-ip"]`.
+   *
+   * **Choose a key that a client can't vary**, such as an address that your proxy sets, or the session id that `allow`
+   * verifies. The whole `cookie` header is a poor key, because a client can add cookies to it. The function must return
+   * synchronously. If it throws, the server logs a warning, and all such calls share one limit.
    */
   readonly key?: ((headers: Headers.Headers) => string | undefined) | undefined
 }

@@ -19,16 +19,38 @@ import { requireAllow, type Served, type ServedOptions } from "./servedTypes.ts"
 
 /** The options of `Web.servedQuery`. */
 export interface QueryOptions extends Pick<ServedOptions, "allow" | "recheckEvery"> {
-  /** The pause between two runs for one name. Default 1 second. */
+  /**
+   * The pause between two runs for one name. Default 1 second.
+   *
+   * While runs succeed, a follower is at most this pause, one wait for a turn and two runs behind the source, and can
+   * skip intermediate values. A call's response can precede the change in a list, even with `waitForViews`.
+   *
+   * While concurrent runs slow each other down, as in a connection pool, the server limits their number, so that runs
+   * wait for their turns. Lists are then refreshed less often, with a warning if they wait for two timeouts. The limit
+   * is found by trial, so hundreds of new lists take several runs to fill, and a slow pooled query can time out after a
+   * start.
+   */
   readonly every?: Duration.Input | undefined
-  /** The time after its start at which a run counts as failed, and is interrupted. Default 5 seconds. */
+  /**
+   * The time after its start at which a run counts as failed, and is interrupted. Default 5 seconds.
+   *
+   * A run's timeout begins with its turn, and a source that hangs is reported within two timeouts. Runs for one name
+   * never overlap. A timeout interrupts the run, so pass the `signal` of `Effect.tryPromise` to whatever the query
+   * calls. If that work can't be cancelled, wrap it in `Effect.uninterruptible`.
+   */
   readonly timeout?: Duration.Input | undefined
-  /** The maximum number of names for which this server repeats the query. Clients for further names wait. Default 1,000. */
+  /**
+   * The maximum number of names for which this server repeats the query. Clients for further names wait. Default 1,000.
+   *
+   * Their stores report `MailboxFull`, and keep retrying.
+   */
   readonly maxOpen?: number | undefined
   /**
    * The maximum size of a result as JSON, in bytes.
    *
    * A larger result ends the stores that follow it, until it fits again. Default 262,144.
+   *
+   * A stream fails with `Encoding`. A store reports `"ended"`, but asks again at least every 30 seconds.
    */
   readonly maxBytes?: number | undefined
 }
@@ -37,6 +59,13 @@ export interface QueryOptions extends Pick<ServedOptions, "allow" | "recheckEver
  * Implements a `Remote.query` for `Web.layerAll`. The server repeats `read` for each name that has a follower. The
  * followers of one name share each run, so `read` gets only the name, and `allow` decides who may follow that name.
  * `read` runs in an empty `AsyncLocalStorage` context. Throws `InvalidInput` for an invalid option.
+ *
+ * `allow` gets the query's name as its `tag`. Each value is the result of one complete run. If a run fails or times
+ * out, the server logs the cause, which doesn't reach clients. Stores keep their value and report `"reconnecting"`, and
+ * new followers wait for a current value.
+ *
+ * A query costs one run per `every` for each name and server, even if nothing changes. Index queries run on the hosts.
+ * For thousands of open lists, query a projection's table instead.
  *
  * @example
  * ```ts

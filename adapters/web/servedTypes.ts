@@ -46,6 +46,8 @@ export interface ServedOptions {
   /**
    * How often `allow` runs again for an open view or stream. If it denies access, the stream ends with `NotAllowed`.
    * `Infinity` disables rechecks. Default 15 seconds.
+   *
+   * A recheck uses the headers with which the stream or view was opened.
    */
   readonly recheckEvery?: Duration.Input | undefined
   /** The timeout of a call, including the time that the call is queued. Default: the node's `callTimeout`. */

@@ -50,6 +50,13 @@ export interface ServerOptions {
    * streams.
    *
    * The server pings a quiet client, which has half of this time to respond. Default 20 seconds.
+   *
+   * The grace period of the client's connections to rooms begins when the socket closes. Sworm's clients send a sign of
+   * life every 10 seconds, so a limit below 15 seconds can disconnect a client that is downloading a large message over
+   * a slow link. On your own WebSocket routes, a download needs 7 KB/s by default to keep its socket.
+   *
+   * Over HTTP, a client sends nothing while it reads a stream. The server therefore notices a vanished client only when
+   * the operating system or a proxy gives up the connection, which can take many minutes.
    */
   readonly silenceTimeout?: Duration.Input | undefined
   /**
@@ -62,6 +69,13 @@ export interface ServerOptions {
   /**
    * How much data may wait in memory for all clients together. Above this limit, the clients that read too slowly are
    * disconnected. Default 256 MiB, or an eighth of the limit of the heap or the container if that is less.
+   *
+   * The sum includes all WebSockets, the HTTP streams of `Web.layer`, and the events and signals that rooms retain for
+   * slow clients. Other HTTP responses don't count.
+   *
+   * The server disconnects the clients that hold up the most data until the rest fits, and logs a warning. Such a
+   * client sees a broken connection: its views and rooms reconnect, and its calls in flight fail, although they may
+   * have run.
    */
   readonly maxUnsentBytes?: number | undefined
 }
@@ -158,6 +172,12 @@ const makeServer = Effect.fnUntraced(function* (
 /**
  * Provides a web server for any Effect HTTP routes. The server shuts down gracefully, so that clients don't notice a
  * restart.
+ *
+ * When a node closes, calls through `node.sworm` keep working until all of the node's handlers and servers have
+ * drained, but its streams fail after at most 5 seconds. With this server, calls also fail after those 5 seconds, as
+ * soon as every response has begun. A layer that depends on the server closes before the drain, so that it can
+ * deregister the server. `node.run` works only until your layers begin to close, so if your routes call it, build the
+ * server with `node.run`. See docs/frameworks.md#shut-down.
  *
  * @example
  * ```ts
