@@ -5,6 +5,9 @@
  * This module defines the interface. The sources for DNS, Kubernetes and others are in `@sworm/sworm/discovery`, which
  * is usually imported as `Discover`.
  *
+ * A transport accepts a `Discovery`, or an effect that creates one. That effect can use `Self` to announce its own
+ * node.
+ *
  * @module
  */
 import { Context, Effect, Layer } from "effect"

@@ -59,12 +59,19 @@ export interface Written {
   readonly value?: unknown
 }
 
-/** A store with a conditional write, which is a single statement in a database. */
+/**
+ * A store with a conditional write, which is a single statement in a database.
+ *
+ * The store must never lose a completed write, and a write must never reach the database after `write` has failed or
+ * timed out. See docs/custom-backend.md#a-fenced-store.
+ */
 export interface FencedStore {
   readonly read: (key: string) => Effect.Effect<Written | undefined, FencedStoreError>
   /**
    * Stores the token and the value atomically if `mayReplace` allows it, and otherwise changes nothing. A write without
    * a value keeps the old value. Returns what is stored afterwards.
+   *
+   * `update` makes a write without a value to lock out earlier instances before it reads.
    */
   readonly write: (key: string, written: Written) => Effect.Effect<Written, FencedStoreError>
 }

@@ -5,6 +5,24 @@
  * a process manually, to drain a node before maintenance, or to pause rebalancing. The module's `resume`, `restart` and
  * `ignore` are return values for the `beginHandoff` hook.
  *
+ * **Failed starts after a move.** If the old instance closes first, the move succeeds before `acquire` and `init` have
+ * run, and calls wait for them:
+ *
+ * - If either fails, the process moves back to its old node, and then on to each other node, until it starts. It keeps
+ *   any state that the move has carried.
+ * - If the start fails on every node, the process restarts on the last of these nodes. Beyond its restart limit, it
+ *   pauses and retries, even if it has no snapshots or is `"temporary"`. Each pause emits `GivenUp` with `pauseMs`.
+ *   Once the process has started, its restart policy applies again.
+ * - Rebalancing first moves one process of each type as a trial. If the `init` of a trial is much slower than on the
+ *   old node, Sworm interrupts it before a waiting call times out, and the process returns. If a new release needs
+ *   longer than `callTimeout` to start a busy process, raise that option.
+ * - After a failed trial, the node tries other processes, with pauses that grow up to an hour. A leaving node, `drain`
+ *   and `move` don't wait for a trial.
+ *
+ * A fiber that `init` forks counts as a finalizer, so a cache with `handoff: false` that refreshes in such a fiber
+ * closes first. Refresh in `run` instead, without forking. The new node then runs `init` first, and the old instance
+ * continues if `init` fails.
+ *
  * @example
  * ```ts
  * import { Effect, Option, Stream } from "effect"
@@ -51,7 +69,8 @@ export type HandoffAnswer<State> =
 export const resume = <State>(state: State): HandoffAnswer<State> => ({ _tag: "Resume", state })
 
 /**
- * Return this from `beginHandoff` to restart the process from its args on the new node.
+ * Return this from `beginHandoff` to restart the process from its args on the new node. This deletes the state, even if
+ * the process is durable.
  *
  * @example
  * ```ts fragment
@@ -63,6 +82,9 @@ export const restart: HandoffAnswer<never> = { _tag: "Restart" }
 
 /**
  * Return this from `beginHandoff` to keep the process on its current node.
+ *
+ * A process can't stay on a node that is leaving. It then starts on another node from its last snapshot, or from its
+ * args if there is no snapshot.
  *
  * @example
  * ```ts fragment
@@ -151,6 +173,9 @@ export interface Handoff {
    * there already. A cordon is no such change. A drain still moves the process, and a durable process that goes to
    * sleep wakes where the placement puts it.
    *
+   * If closing the instance takes more than twice the `handoffTimeout`, a call on another node fails with
+   * `Unavailable`, although the move completes.
+   *
    * @example
    * ```ts fragment
    * const ref = yield* handoff.move("Counters", "visits", "b")
@@ -177,6 +202,9 @@ export interface Handoff {
    * `Membership` shows it as cordoned. A process still starts there if the placement accepts no other node. The cordon
    * lasts until you call `uncordon` or the node restarts.
    *
+   * A cordoned node can still register processes that run elsewhere, make calls, and count towards a quorum. It can
+   * also receive a process before the cordon has reached all nodes.
+   *
    * @example
    * ```ts fragment
    * yield* handoff.cordon()
@@ -202,6 +230,8 @@ export interface Handoff {
    *
    * The drain continues if you stop reading the stream. If a drain is already in progress, the stream reports on that
    * drain, and the original deadline applies.
+   *
+   * Adopted names, and daemons that run on every node, are never drained.
    *
    * @example
    * ```ts fragment

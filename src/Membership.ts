@@ -141,6 +141,10 @@ export interface Membership {
    * scope does the same. Storing and closing the processes that could not move can take up to 10 seconds longer. A
    * second call does nothing.
    *
+   * If no other node hosts a sworm, the node waits briefly for a host that is still joining. It then closes its
+   * processes, and emits `StateLost` for each state that is lost as a result. The last node of a cluster also logs a
+   * warning, unless the sworm has `durable: false` or the whole cluster runs in one program.
+   *
    * @example
    * ```ts fragment
    * yield* membership.leave

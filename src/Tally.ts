@@ -3,6 +3,9 @@
  * includes each change exactly once. Use `Tally.Tally` as the state of a process type, and `Tally.merge` as its
  * `resolveConflict`.
  *
+ * A tally grows by one entry for each run of a node that adds to it, and by another whenever the process starts from
+ * its args or from an older snapshot.
+ *
  * @module
  */
 import { Schema } from "effect"

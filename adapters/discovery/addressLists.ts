@@ -85,6 +85,8 @@ const MAX_BYTES = 1024 * 1024
 /**
  * Reads addresses from a file with one address per line, and rereads the file when it changes. `#` starts a comment.
  *
+ * The default port is 4100. Sworm checks the file every second, and all nodes can use the same file.
+ *
  * @example
  * ```ts fragment
  * const peers = Discover.file("peers.txt")

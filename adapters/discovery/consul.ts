@@ -42,7 +42,8 @@ export const Instances = Schema.fromJsonString(Schema.Array(Schema.Struct({
 })))
 
 /**
- * Finds peers among the instances of a Consul service.
+ * Finds peers among the instances of a Consul service. You have to register each node's address and port with Consul
+ * yourself.
  *
  * @example
  * ```ts fragment

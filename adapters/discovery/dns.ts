@@ -107,6 +107,8 @@ const addressesOf = (name: string, host: string, options: Pick<DnsOptions, "serv
  * qualified name, because search domains are not applied. An empty response counts as a failure, because it may come
  * from a faulty server.
  *
+ * A new node appears once the cached DNS response expires, which often takes 5 to 30 seconds.
+ *
  * @example
  * ```ts fragment
  * const peers = Discover.dns("counters.example", { port: 4100 })

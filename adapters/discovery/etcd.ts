@@ -28,6 +28,8 @@ const REVOKE_TIMEOUT_MS = 1000
  * Registers this node in etcd, and finds the cluster's other nodes that have done so. This source is for gossip
  * clusters, because the etcd backend needs no discovery.
  *
+ * A node's key expires 30 seconds after the node crashes.
+ *
  * @example
  * ```ts fragment
  * const peers = Discover.etcd({ endpoints: ["http://127.0.0.1:2379"] })

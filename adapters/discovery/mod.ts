@@ -3,6 +3,14 @@
  * combination. This module is usually imported as `Discover`. The interface that it implements is `Discovery` in the
  * main module.
  *
+ * Addresses are only hints, so a node stays in the cluster even if the source stops listing it. If a source fails or
+ * takes too long, Sworm logs the problem and keeps using the previous result.
+ *
+ * If you set `HTTP_PROXY`, list remote Consul and etcd servers in `NO_PROXY`. Connections between nodes, and to a
+ * server on the same machine, never use the proxy.
+ *
+ * Pass a source to `Setup` as `peers`. Without `Setup`, pass the result of `from` to the transport as `discovery`:
+ *
  * ```ts no-run layers
  * import * as Discover from "@sworm/sworm/discovery"
  * import * as WebSocketTransport from "@sworm/sworm/websocket"

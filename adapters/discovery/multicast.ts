@@ -50,6 +50,13 @@ const FIRST_LOOKUP_DELAY_MS = 500
 /**
  * Finds all nodes with the same cluster and secret in the local network, without any configured address.
  *
+ * That takes about a second. All nodes must be on one IPv4 network that allows the UDP port and group. Cloud networks
+ * and most Kubernetes networks don't support multicast, and guest networks often isolate devices from each other
+ * entirely. A node that listens on a loopback address finds only nodes on the same machine.
+ *
+ * Nodes sign their announcements with the cluster's secret, but don't encrypt them. Anyone on the network can read the
+ * cluster's name and addresses and try to guess the secret, so use a random one.
+ *
  * @example
  * ```ts fragment
  * const peers = Discover.multicast()

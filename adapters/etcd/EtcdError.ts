@@ -34,7 +34,7 @@ const reasons = [
  * - `Compacted`: the revision was deleted. `compactRevision` is the oldest remaining revision, if etcd reported it.
  * - `FutureRevision`: the revision does not exist yet, or etcd has lost writes.
  * - `LeaseNotFound`: the lease has expired, or never existed.
- * - `TooLarge`: the request exceeds etcd's limit, or the response exceeds `maxAnswerBytes`.
+ * - `TooLarge`: the request exceeds etcd's `--max-request-bytes`, or the response exceeds `maxAnswerBytes`.
  * - `TooOld`: the server doesn't support the request, because it is older than etcd 3.4 or is not etcd.
  * - `Invalid`: the request is invalid.
  * - `Unexpected`: the response is invalid, or the error is unknown to this client.
@@ -81,7 +81,11 @@ const EtcdErrorBase: ErrorClass<EtcdError, "EtcdError", {
   compactRevision: Schema.optionalKey(Schema.Number)
 })
 
-/** A request to etcd failed, or its outcome is unknown. */
+/**
+ * A request to etcd failed, or its outcome is unknown.
+ *
+ * A node that can't join the cluster keeps retrying, and its `awaitSynced` fails with `Unavailable` after 30 seconds.
+ */
 export class EtcdError extends EtcdErrorBase {
   override get message(): string {
     const unknownOutcomeNote = this.isUnknown ? "; it may have been done: read before you repeat it" : ""

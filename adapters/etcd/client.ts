@@ -45,6 +45,9 @@ export interface EtcdLimits {
 export interface EtcdOptions extends EtcdLimits {
   /**
    * The client URLs of etcd's members, like `http://10.0.0.9:2379`. If one endpoint fails, the client uses the next.
+   *
+   * A node uses an etcd cluster only if most of the listed endpoints belong to it: they respond with its id, or are in
+   * its list of members. A node that reaches only an emptied member therefore runs nothing.
    */
   readonly endpoints: ReadonlyArray<string>
   /**

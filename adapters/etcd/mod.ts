@@ -36,6 +36,9 @@ export type { Services } from "../../src/services/services.ts"
  * Provides the etcd backend on the `EtcdClient` that you provide. Unlike a sworm's `layerClient`, this is a complete backend
  * on which processes can run.
  *
+ * To share the client with your own code, provide `layerEtcdClient`, and use the service `EtcdClient`.
+ * `EtcdMemory.layerClient()` and `EtcdMemory.layer` run an etcd in memory instead.
+ *
  * @example
  * ```ts fragment no-run layers
  * export const Backend = Layer.provide(Etcd.layerClient(), [

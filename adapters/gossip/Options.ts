@@ -28,6 +28,9 @@ export interface GossipOptions extends EngineOptions {
    * several. With `"existing"`, this node never forms a cluster. A node that finds an existing cluster joins it
    * immediately. Unless this option is set, a node also waits until all of its listed peers have connected or
    * refused. Default 1.
+   *
+   * Only a refused connection and a name that doesn't exist show that no node is there. A timeout, a missing route, a
+   * failing DNS server, a proxy that closes the connection, and a rejected secret or certificate all count as silence.
    */
   readonly expect?: number | "existing" | undefined
   /**
@@ -35,6 +38,9 @@ export interface GossipOptions extends EngineOptions {
    *
    * Without this option or an `expect` above 1, the node first waits for peers that time out, or for a discovery that fails:
    * for 12 seconds with the `"wan"` preset, and 4 with `"lan"`.
+   *
+   * With `"wan"`, the wait is 24 seconds if a peer connects but doesn't respond. Operations are held meanwhile, and
+   * their timeouts start afterwards.
    */
   readonly formDelay?: Duration.Input | undefined
   /**

@@ -21,6 +21,9 @@ export interface StoreClientOptions {
   /**
    * Whether nodes announce changes with `NOTIFY`, which takes a lock that all clients of the server share. With
    * `false`, each node polls every `pollInterval`. Must be the same on all nodes. Default `true`.
+   *
+   * PostgreSQL commits transactions with a `NOTIFY` one at a time. If your program sends thousands of notifications per
+   * second, set this option to `false`.
    */
   readonly notify?: boolean | undefined
   /** How often a node polls for changes if it receives no notifications. Default 100 ms. */
@@ -34,16 +37,39 @@ export interface ClientBackendOptions extends StoreOptions, StoreClientOptions {
 export interface PostgresPassword {
   /** Returns the current password within 5 seconds, for example an IAM token. Default: the URL's password. */
   readonly password?: (() => string | Redacted.Redacted | PromiseLike<string | Redacted.Redacted>) | undefined
-  /** The path of a file that contains the current password, such as a mounted secret. Default: none. */
+  /**
+   * The path of a file that contains the current password, such as a mounted secret. Default: none.
+   *
+   * Line breaks at the end of the file are ignored.
+   */
   readonly passwordFile?: string | undefined
 }
 
-/** The address of the server, and the settings for connecting to it. */
+/**
+ * The address of the server, and the settings for connecting to it.
+ *
+ * | `sslmode` in the URL | Encrypted | Verification of the server's certificate |
+ * | --- | --- | --- |
+ * | `disable` | No | None |
+ * | `allow` | Only if an unencrypted login fails | Same as `require` |
+ * | `prefer` (default) | Unless the encrypted connection fails | Same as `require` |
+ * | `require` or `no-verify` | Yes | None, or the same as `verify-ca` if you set `sslrootcert` |
+ * | `verify-ca` | Yes | Must be signed by a CA in `sslrootcert` |
+ * | `verify-full` | Yes | Same as `verify-ca`, and must match the host name |
+ *
+ * If you set `sslrootcert=system`, or use a `verify-` mode without a file, Sworm trusts the runtime's CAs and checks
+ * the host name. For a client certificate, set `sslcert`, `sslkey` and `sslpassword`. All files must be in PEM format,
+ * and are reread for each new connection.
+ */
 export interface PostgresServerOptions extends PostgresPassword {
   /**
    * The connection URL in libpq's format, such as `postgres://user:password@10.0.0.9/shop?sslmode=require`.
    *
    * If you pass several URLs, or a URL with several hosts, Sworm connects to the primary.
+   *
+   * All connections of a node lead to one server. If that server becomes a standby or read-only, or a login reaches
+   * another primary, the node closes them all. The database can have any encoding to which PostgreSQL can convert
+   * UTF-8.
    */
   readonly url: PostgresAddress | ReadonlyArray<PostgresAddress>
   /**
@@ -78,7 +104,20 @@ export interface PostgresSsl {
 /** The options of `Postgres.layer`. */
 export interface PostgresBackendOptions extends ClientBackendOptions, PostgresServerOptions {}
 
-/** An address like `postgres://user:password@host/database`. */
+/**
+ * An address like `postgres://user:password@host/database`.
+ *
+ * Sworm supports the parameters `host`, `port`, `user`, `password`, `dbname`, `options`, `application_name` and
+ * `connect_timeout` (by default 5 seconds per host), and the TLS parameters of {@link PostgresServerOptions}. Other
+ * parameters cause a warning. Sworm differs from libpq in these ways:
+ *
+ * - If the file of `sslrootcert` is missing, Sworm fails in every mode, instead of trusting any server.
+ * - Sworm ignores the `PG…` variables and the files in `~/.postgresql`. The default host is `localhost`.
+ * - A `+` in the query string means a space, except in the `ssl…` parameters. Write a literal plus sign as `%2B`.
+ * - With `channel_binding=require`, Sworm verifies the server's certificate instead, as with `sslmode=verify-ca`.
+ * - Sworm rejects the other parameters that would protect the connection, such as `require_auth` and `sslcrl`, because
+ *   it can't enforce them.
+ */
 export type PostgresAddress = string | Redacted.Redacted
 
 /** The default timeout of a request, as a fraction of the lease's TTL. */

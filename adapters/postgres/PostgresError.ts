@@ -70,7 +70,12 @@ const PostgresErrorBase: ErrorClass<PostgresError, "PostgresError", {
   detail: Schema.String
 })
 
-/** A request to PostgreSQL failed, or its outcome is unknown. */
+/**
+ * A request to PostgreSQL failed, or its outcome is unknown.
+ *
+ * The layer fails at startup if the address, a certificate file or a server setting is unusable. The node logs any
+ * other failure periodically until the problem is resolved.
+ */
 export class PostgresError extends PostgresErrorBase {
   override get message(): string {
     return `PostgreSQL: cannot ${this.operation}: ${this.detail}. Advice: ${adviceByReason[this.reason]}`

@@ -3,6 +3,17 @@
  * database stops its processes before another node can start them. Calls and state travel directly between nodes, over
  * the same transport as with gossip.
  *
+ * With `Setup`, a node opens at most eight connections per database address: three for the backend, four for the store,
+ * and one spare. If a login is slow, the node may start two more attempts in parallel.
+ *
+ * A server or a gateway may end idle connections. If it does so silently, the next call takes about a second longer.
+ *
+ * **After a failover that has lost writes**, the nodes stop their processes if registrations were lost, and rejoin
+ * after one `leaseTtl`. If any host has sends or inboxes, a process whose deletion was lost exists again, after
+ * `tombAge` if the node that deleted it is gone. Even after a restart of the database or a switchover, a process that
+ * has sends under way restarts from its stored state, so its running call may fail with `OutcomeUnknown`. See
+ * docs/postgres.md#failover-to-a-standby-that-lags.
+ *
  * @module postgres
  */
 import { Effect, Layer, type Scope } from "effect"
@@ -56,6 +67,9 @@ export const layer = (
  * With a client from `@effect/sql-pg`, Sworm opens its own connections with the client's configuration. With any other
  * client, Sworm shares the client's pool and receives no notifications.
  *
+ * A shared pool must always have a free connection, so that the node can renew its lease. `PgClient.layer` supports
+ * neither `sslrootcert` nor multiple hosts, so prefer `layerSqlClient`.
+ *
  * @example
  * ```ts fragment no-run layers
  * export const Backend = Layer.provide(Postgres.layerClient(), [
@@ -76,6 +90,12 @@ export const layerClient = (
  * Provides a `SqlClient` for `layerClient`, `layerFencedStore`, `Sql.layer` and your own statements. Unlike
  * `PgClient.layer`, it supports `sslmode`, `sslrootcert` and several hosts as libpq does, and follows the primary after
  * a failover. The client connects when it runs its first statement. Requires the package `@effect/sql-pg`.
+ *
+ * The store gets dedicated connections, so your slow queries don't delay it. If the server refuses these connections,
+ * or if you use another client, the store shares your pool.
+ *
+ * The client verifies that each new connection leads to the primary, and abandons an unresponsive server within 30
+ * seconds. A statement that was already sent to that server waits until the statement or the TCP connection times out.
  *
  * @example
  * ```ts fragment no-run layers

@@ -20,7 +20,12 @@ import {
 } from "../internal/files/certificates.ts"
 import { firstToExpire, type Period, periodOf } from "./certificateChain.ts"
 
-/** Certificates and keys in PEM format. */
+/**
+ * Certificates and keys in PEM format.
+ *
+ * Files can be in UTF-8, or in UTF-16 with a byte order mark. A node warns when a certificate in its chain is in the
+ * last fifth of its lifetime and expires within two weeks.
+ */
 export interface Tls {
   /** This node's certificate, followed by intermediate certificates, if any. */
   readonly cert: string
@@ -29,7 +34,7 @@ export interface Tls {
   /**
    * The certificate of the CA that signs the cluster's certificates.
    *
-   * Include both CAs while you replace one.
+   * It can be an intermediate CA. Include both CAs while you replace one.
    */
   readonly ca: string
   /**

@@ -17,6 +17,9 @@ export interface VisitorOptions {
    *
    * Pass one permission for all sworms, or an object with one permission per sworm, which denies access to unlisted
    * sworms.
+   *
+   * A forbidden call fails with `Forbidden`, and any other forbidden operation fails with `Unavailable`. The member
+   * logs the attempt.
    */
   readonly may: Right | Readonly<Record<string, Right>>
 }

@@ -16,13 +16,24 @@ export interface EngineOptions {
    *
    * Wait 10 seconds longer than this timeout before you kill a node. Default: 20 seconds in total, or 10 without
    * progress.
+   *
+   * A leaving node keeps offering its processes to full nodes until this timeout, and emits `StateLost` for each state
+   * that no node has room for.
    */
   readonly shutdownTimeout?: Duration.Input | undefined
-  /** How long each step of a move can take before the move is rolled back. Default 10 seconds. */
+  /**
+   * How long each step of a move can take before the move is rolled back. Default 10 seconds.
+   *
+   * A leaving node waits this long for a silent target before it tries another, so keep its `shutdownTimeout` above
+   * this time.
+   */
   readonly handoffTimeout?: Duration.Input | undefined
   /**
    * How many processes can move away from this node concurrently. A higher value finishes sooner, but delays more
    * callers at a time. A leaving node uses at least 64. Default 64.
+   *
+   * Of the options that slow down rebalancing, only this one applies to a drain. None of them applies to
+   * `Handoff.move`.
    */
   readonly concurrentMoves?: number | undefined
   /**
@@ -32,6 +43,9 @@ export interface EngineOptions {
    * same on all nodes. Default 16 MiB.
    *
    * A state that doesn't fit into one frame is sent in chunks. A node buffers up to twice this limit for each peer.
+   *
+   * If the node of a larger state is leaving, the process starts elsewhere from its last snapshot, or from its args if
+   * there is no snapshot.
    */
   readonly maxStateBytes?: number | undefined
   /**
@@ -114,6 +128,10 @@ export interface EngineOptions {
    * Above this limit, the node rejects snapshots that need more room, and they are sent to other nodes instead. If all
    * other hosts use 60% of their limits, `register` fails with `TooManyProcesses`. Default: half of the memory at which
    * the node is full (see `maxMemoryBytes`), or 256 MiB if the node knows no such limit.
+   *
+   * `register` also fails once the other hosts use 95% of the memory at which they are full. When no host has room, a
+   * call that enlarges a state waits. Periodic snapshots, and those of a leaving node, also wait for room, and are lost
+   * if the node stops meanwhile.
    */
   readonly snapshotBytes?: number | undefined
   /**
@@ -125,6 +143,10 @@ export interface EngineOptions {
    * The same happens at 85% of the heap limit of Node or Deno (`--max-old-space-size`). `Infinity` disables both
    * checks. Set this option if the runtime has no limit of its own, as on Bun. Requires `Setup` or a socket transport.
    * Default: 95% of the memory of the machine or container.
+   *
+   * At nine tenths of these thresholds, the node rejects new streams, followers of views and WebSockets of `Web.layer`
+   * with `Overloaded`. It keeps serving the existing ones, and still responds to calls. While no node has room,
+   * sleeping processes stay asleep, and their timers fire late.
    */
   readonly maxMemoryBytes?: number | undefined
   /**

@@ -20,6 +20,12 @@ export interface StoreOptions
    * faster. May differ between nodes. Default 10 seconds.
    *
    * `register` fails with `Unavailable` on a node that has had no lease for this long.
+   *
+   * The node renews its lease five times in this period, and releases it when shutting down. It stops its processes
+   * after 80% of the period without a renewal. That margin gives the processes time to close, and allows for clocks
+   * that run at different rates. Once the node obtains a new lease, it reports `LeaseRegained`.
+   *
+   * Keep `requestTimeout` at no more than a quarter of the lease.
    */
   readonly leaseTtl?: Duration.Input | undefined
   /**
