@@ -95,8 +95,8 @@ describe("[H29] a network partition with more restarts on one side", () => {
     assert.isBelow(quiet.claim.continuity, busy.claim.continuity)
   })
 
-  it("[H29] is described in docs/cluster-reference.md", () => {
-    const page = readFileSync(fileURLToPath(new URL("../../docs/cluster-reference.md", import.meta.url)), "utf8")
+  it("[H29] is described in docs/failures.md", () => {
+    const page = readFileSync(fileURLToPath(new URL("../../docs/failures.md", import.meta.url)), "utf8")
     assert.match(page, /epoch order favours the side with more/i)
   })
 })

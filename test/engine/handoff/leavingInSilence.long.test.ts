@@ -16,7 +16,7 @@ const NAMES = ["one", "two", "three", "four"]
 const SHUTDOWN_MS = 1000
 /** The time before SIGKILL that docs/upgrading.md asks for. */
 const ALLOWED_MS = SHUTDOWN_MS + 10_000
-/** A node exceeds it while it waits for a silent store to take its last writes, as docs/cluster-reference.md says. */
+/** A node exceeds it while it waits for a silent store to take its last writes, as docs/upgrading.md says. */
 const LAST_WRITES_MS = { gossip: 2000, strict: 8000 }
 const STEP_MS = 2
 

@@ -1,5 +1,5 @@
 // Nightly only.
-// "Only an explicit command deletes" (docs/guarantees.md): no option makes a durable process lose an acknowledged change.
+// "Only you delete data" (docs/guarantees.md): no option makes a durable process lose an acknowledged change.
 import { Effect, Layer, Schedule } from "effect"
 import { Rpc } from "effect/rpc"
 import { describe, expect, it } from "vitest"

@@ -1,4 +1,4 @@
-/** Tries each cell of the manual's table "What is stored when" through each fault. The expected values are read from the manual. */
+/** Tries each cell of the table in the docstring of `Process.Self` through each fault. The expected values are read from there. */
 import { readFileSync } from "node:fs"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Layer, Option, Stream } from "effect"
@@ -7,10 +7,11 @@ import { currentMistakes } from "../../../../src/util/options/setupMistakes.ts"
 import { ACTIONS, makeProgram, type Program, Subject, TIMER_MS } from "./program.ts"
 import { type DurableWorld, durableWorld } from "./world.ts"
 
-const [header, , ...rows] = readFileSync("docs/guarantees.md", "utf8").split("## What is stored when")[1]!.split(
-  "\n\n"
-)[2]!
-  .replaceAll("`", "").split("\n").map((line) => line.split("|").slice(1, -1).map((cell) => cell.trim()))
+const [table] = /^\| in \| change the state .*?(?=\n\n)/ms.exec(
+  readFileSync("src/Process.ts", "utf8").replace(/^ \* ?/gm, "")
+)!
+const [header, , ...rows] = table.replaceAll("`", "").split("\n")
+  .map((line) => line.split("|").slice(1, -1).map((cell) => cell.trim()))
 const TABLE = new Map(
   rows.flatMap(([places, ...cells]) => places!.replace(", ", ",stop: ").split(",").map((place) => [place, cells]))
 )
