@@ -1,5 +1,5 @@
 // Nightly only.
-// Runs the lamp of docs/processes.md against a device.
+// Runs the lamp of examples/device/README.md against a device.
 import { Layer } from "effect"
 import { once } from "node:events"
 import { type AddressInfo, createServer, type Socket } from "node:net"
@@ -7,7 +7,7 @@ import { expect, it, onTestFinished } from "vitest"
 import * as Setup from "@sworm/sworm/setup"
 import { importListing } from "./listings.ts"
 
-const { Lamp, LampLayer, Lamps } = await importListing("processes", "const Lamp =")
+const { Lamp, LampLayer, Lamps } = await importListing("examples/device/README.md", "const Lamp =")
 
 interface Client {
   ensure(type: unknown, name: string, args: object): { Toggle(): Promise<void> }
