@@ -90,6 +90,12 @@ type DaemonServices = Registry | Supervisor | Node
  *
  * The singleton is registered under the name `0` in the sworm `singleton/<name>`.
  *
+ * With the default placement, all singletons of a program therefore run on the same node. To spread them, use
+ * `Sworm.daemons("janitor", { size: 1 }, () => job)`, which selects the node by the name that you give.
+ *
+ * A singleton and a daemon of the same name are unrelated. If you replace one with the other, both run until the last
+ * node of the old program has stopped.
+ *
  * @example
  * ```ts
  * import { Deferred, Effect, Layer } from "effect"

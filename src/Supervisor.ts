@@ -76,8 +76,18 @@ export interface Child {
   readonly status: "starting" | "running" | "restarting" | "moving" | "passive"
 }
 
-/** Events of the processes on this node. */
+/**
+ * Events of the processes on this node.
+ *
+ * The events that report a loss also appear in the log and in the metrics. Each sworm logs at most one line per kind of
+ * event every 5 seconds, and counts the events that it has left out. `Returned` and `Forgotten` concern a whole node,
+ * so every sworm reports them.
+ */
 export type SupervisorEvent =
+  /**
+   * A process was registered on this node, whoever requested the registration, or this node has taken the process over
+   * from the database, or from another node after a failure. `Handoff` reports moves in `moves`.
+   */
   | { readonly _tag: "Started"; readonly ref: ProcessRef }
   | { readonly _tag: "Crashed"; readonly ref: ProcessRef; readonly detail: string }
   /** The process restarts because a linked process has crashed. */
@@ -92,7 +102,22 @@ export type SupervisorEvent =
     readonly detail: string
     readonly pauseMs?: number | undefined
   }
-  /** The message of a timer can't be read, or its handler dies. `detail` says whether the timer is kept. */
+  /**
+   * The message of a timer can't be read, or its handler fails, dies or makes changes that can never be stored.
+   * `detail` says whether the timer is kept.
+   *
+   * A timer whose handler or middleware fails with an error counts as handled, and its changes are committed. A timer
+   * whose handler dies, is interrupted or exceeds a limit is retried after 1, 2, 4, 8, 16 and 32 seconds. These crashes
+   * don't count towards the restart limit, and waiting for the store doesn't use up attempts. If all seven attempts
+   * fail, what happens next depends on the timer:
+   *
+   * - A repeating timer tries again after its period.
+   * - A one-shot timer is _kept_. Sworm retries it with delays that double from a minute up to a day, and its process
+   *   stays in memory. After a move, a restart of the node, `sworm restart` or `reset`, the timer fires immediately and
+   *   gets seven new attempts.
+   * - A cron timer is retried like a one-shot timer, but only until its next scheduled run, which replaces the failed
+   *   run. Each run begins again with the shortest delay.
+   */
   | { readonly _tag: "TimerFailed"; readonly ref: ProcessRef; readonly timer: string; readonly detail: string }
   /** A send could not be delivered, and the sender's `returned` hook has handled it. */
   | {
@@ -131,23 +156,36 @@ export type SupervisorEvent =
    * - The process started elsewhere while its node had no quorum or no lease.
    * - The process crashed or restarted through a link, and had no snapshot.
    * - The process failed permanently or was `"temporary"`, so that its snapshots were deleted.
+   *
+   * A state that a process type discards in a move, by `handoff: false` or `Handoff.restart`, doesn't count as lost.
+   * Neither does the unchanged state of `init` in a crash.
    */
   | { readonly _tag: "StateLost"; readonly ref: ProcessRef; readonly detail: string }
   /**
    * A state, or its latest changes, were discarded for one of these reasons:
    *
    * - `reset` was called with `dropState`.
-   * - Two instances conflicted, and the type has no `resolveConflict`.
+   * - A `"permanent"` process ran `self.stop`.
+   * - Two instances conflicted, or a missing state has returned, and the type has no `resolveConflict`.
    * - The name was registered with a different process type.
    * - The node is leaving, and `beginHandoff` rejected the move.
    * - The process was deleted on the other side of a network partition.
-   * - The state was replaced by its last snapshot, for example after a crash or the loss of a quorum.
+   * - A process with periodic snapshots lost the changes since its last snapshot. That happens if it crashes or
+   *   restarts through a link, if its node leaves without a target for it, or if it restarts elsewhere while its node
+   *   has no quorum or no lease.
    */
   | { readonly _tag: "StateDropped"; readonly ref: ProcessRef; readonly detail: string }
   /**
    * This node dropped a cast, or `count` casts did not arrive in time, in which case `message` is unknown. `ref` has
    * the recipient's name and this node's id. Its epoch is 0 unless the recipient runs on this node. After a failover,
    * `count` can include casts that the earlier instance has handled since its last snapshot.
+   *
+   * `publish` emits this event for each member that it skips, and with an empty `ref.name` if it can't list all
+   * members. It skips the members that are still asleep if it has woken none for 30 seconds, or if you interrupt it.
+   *
+   * Some losses have no event. A node that is killed loses its queued casts. If a recipient's machine loses power or
+   * its network, the connection looks open for up to `silenceTimeout`. The casts of that time count as sent, and are
+   * logged as possibly lost when the connection breaks.
    */
   | {
     readonly _tag: "CastDropped"
@@ -170,7 +208,13 @@ export type SupervisorEvent =
   | { readonly _tag: "LeaseLost"; readonly node: string }
   /** This node has a lease in PostgreSQL or etcd again, and can run processes there. */
   | { readonly _tag: "LeaseRegained"; readonly node: string }
-  /** This node failed to start a process after a failover, or no node can decode the state. The node will retry. */
+  /**
+   * This node failed to start a process after a failover, or no node can decode the state. The node will retry.
+   *
+   * If `init` fails in a failover, or when a sleeping process wakes, Sworm logs the failure and retries the start after
+   * growing pauses of up to ten seconds. Calls to the process and changes of its name wait until their timeout
+   * meanwhile.
+   */
   | { readonly _tag: "StartFailed"; readonly sworm: string; readonly name: string; readonly detail: string }
 
 /** A process that exceeded its restart limit. */
@@ -234,13 +278,16 @@ export interface LinkOptions {
    * Which processes restart when one crashes or loses its node: all of them (`"one_for_all"`), or those listed after it
    * (`"rest_for_one"`).
    *
-   * If a process fails permanently, so do the processes that would have restarted with it.
+   * A restart through a link doesn't count towards a restart limit. If a process fails permanently, so do the processes
+   * that would have restarted with it, unless they have snapshots.
    */
   readonly strategy: Link["strategy"]
   /**
    * The processes to link, in dependency order.
    *
-   * They can run on different nodes. A process can be in only one link.
+   * They can run on different nodes. A process can be in only one link. Linking the same processes again replaces their
+   * link without restarting them. If a leaving node has to close linked processes, each closes before the processes
+   * that it depends on.
    */
   readonly names: ReadonlyArray<string>
 }
@@ -263,7 +310,13 @@ export interface Supervisor {
   readonly startAll: (
     requests: ReadonlyArray<StartRequest>
   ) => Effect.Effect<ReadonlyArray<Exit.Exit<ProcessRef, RegisterError>>>
-  /** Stops and deletes a process on any node, including its stored state. */
+  /**
+   * Stops and deletes a process on any node, including its stored state, like `unregister`. It suits a tool that knows
+   * a sworm only by its name.
+   *
+   * On gossip, if no node has the process's type, neither function can wait for pending sends, so both delete the
+   * process _forcibly_. The sends that Sworm then drops may or may not have arrived.
+   */
   readonly terminate: (sworm: string, name: string) => Effect.Effect<void, NotRegistered | Unavailable>
   /**
    * Lists the sworm's processes with their status, on one node or on all nodes. **Omits sleeping processes.**

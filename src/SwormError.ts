@@ -301,6 +301,10 @@ const REPEATABLE_ADVICE = "Its message has a primary key: repeat it, and it is e
  * A call failed without a response from its handler. Errors that a message declares reach the caller unchanged, and are
  * never wrapped in a `CallError`. The class is also a schema, and an error keeps all of its fields when you store it.
  *
+ * The fields describe one call: if an activity has run twice, a stored error says nothing about the call in the first
+ * run. An error that was stored with only a `reason` gets that reason as its `code`. To create an error, for example in
+ * a mock, write `new CallError({ name, code, detail })`.
+ *
  * @example
  * ```ts fragment
  * const error = yield* Effect.flip(counters.client(Counter, "nobody").Get())
@@ -318,6 +322,14 @@ export class CallError extends CallErrorBase {
    * Whether the handler may have run. `false` guarantees that no handler has started this call or will start it. The
    * only exception is a read-only message (`Process.Reads`), whose handler may have started and been interrupted. The
    * default is `true`.
+   *
+   * The flag is `true` regardless of the code if a handler propagated the error from a nested call, if the call's
+   * stream had already started, if an earlier attempt was lost, if client middleware has sent the call more than once,
+   * or if the call may have moved to another node with its process. The same holds for an error from `publish`, and for
+   * a copy made with `new CallError(error)`.
+   *
+   * Otherwise, a `Timeout`, a `StoreUnavailable` or a `StateUnreachable` has `mayHaveRun: false` if no instance has
+   * received the call, for example because the process was waiting for a failover.
    */
   declare readonly mayHaveRun: boolean
   /**
@@ -438,6 +450,11 @@ const TRANSIENT_CODES: ReadonlyArray<CallCode> = [
  * Whether a retry is safe and may succeed: either the call has not run and the cause is transient, such as an overloaded node or an
  * unreachable server, or the error has `isRepeatable` because the message has an idempotency key. A call through a client
  * or node that you have closed is never retryable.
+ *
+ * If the handler of a message with a key fails with a `CallError`, a retry runs the handler again only if the turn has
+ * changed nothing, and each of its calls and casts was a read, had a key, wasn't executed, or failed with `Crashed`.
+ * Otherwise the key remembers the error, and the error is not retryable. Sworm doesn't see effects on other services,
+ * so give those their own keys.
  *
  * @example
  * ```ts fragment
@@ -611,7 +628,16 @@ export class HandoffError extends HandoffErrorBase {
   }
 }
 
-/** The errors with which `register` can fail. */
+/**
+ * The errors with which `register` can fail.
+ *
+ * If `init` fails on the first start, the error is `StartFailed`, or `Unavailable` if the store of a durable sworm is
+ * unreachable at that moment. After `StartFailed`, the name stays free. If the node dies during the first `init`, or
+ * before it has stored that this `init` has failed, the name may be registered, and `init` then runs again.
+ *
+ * A registration that Sworm retries starts no second instance, and never fails with `NameTaken` because of its own
+ * earlier attempt. If a node doesn't respond, a registration can fail with `Unavailable` although it has taken effect.
+ */
 export type RegisterError = NameTaken | StartFailed | TooManyProcesses | InvalidInput | Unregistered | Unavailable
 
 const SnapshotStoreErrorBase: ErrorClass<
@@ -649,8 +675,15 @@ const IndexUnavailableBase: ErrorClass<
 })
 
 /**
- * An index can't currently return complete results. The reason `"UnreadableState"` requires you to fix a state or the
- * program. The other reasons resolve with time, or when a deploy finishes.
+ * An index can't currently return complete results, for one of these reasons:
+ *
+ * - `"HostLacksIt"`: a host doesn't declare the index. Finish the deploy. On gossip, evict any host that has died
+ *   without the index.
+ * - `"Building"`: the index is being built. Retry later.
+ * - `"UnreadableState"`: a process has an unreadable state or an invalid key, or has no stored state and can't start.
+ *   Correct, reset or delete the process that the error names. The build then continues automatically.
+ * - `"Store"`: the database is unavailable, or a node with `layerClient` reaches no host. Such a node tries up to three
+ *   hosts. Retry when the database or a host is available.
  */
 export class IndexUnavailable extends IndexUnavailableBase {
   override get message(): string {

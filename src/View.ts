@@ -1,6 +1,14 @@
 /**
  * A view is a projection of a process's state that clients can subscribe to with `follow`.
  *
+ * - Followers see a change that `run` or another fiber makes once it is stored or replicated, which can take a second.
+ *   With `snapshot: false`, they see the change within 50 ms.
+ * - A view returns to an earlier value only if the process loses its state.
+ * - The first follower wakes a sleeping process, which then stays in memory. The process can still become passive, and
+ *   additional followers don't wake it.
+ * - All followers on one node share a stream, which carries only the parts of the value that changed. If the view has
+ *   middleware, each follower has its own stream. A view without followers costs nothing.
+ *
  * @module
  */
 import type { Duration, Schema } from "effect"
@@ -33,6 +41,9 @@ export interface ViewOptions<M extends RpcMiddleware.AnyService> {
   /**
    * Middleware that runs on the process's node for each follower. It receives the headers of the follower's fiber and
    * the payload `{ name }`. If it fails, the follower's stream ends with that error. Default: none.
+   *
+   * A node without the middleware's layer rejects every follower. A recheck uses the headers with which the view was
+   * opened.
    */
   readonly middleware?: ReadonlyArray<M> | undefined
   /** How often the middleware runs again for a connected follower. `Infinity` disables rechecks. Default 15 seconds. */

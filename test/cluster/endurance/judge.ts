@@ -6,7 +6,7 @@
  * may exist, and the projections must match their states. Heaps, connections and tables must level off.
  *
  * Three tables can't level off in an hour, because a deleted process leaves rows for seven days
- * (docs/process-reference.md#what-remains-after-deletion), including a projection's tombstone. The judge counts these
+ * (docs/state.md#delete-a-process-or-erase-a-user-gdpr), including a projection's tombstone. The judge counts these
  * rows and the sweeper's future tasks separately, and limits their number and size for each process. The run doesn't
  * see their removal.
  */
