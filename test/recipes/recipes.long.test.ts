@@ -1,10 +1,12 @@
 // Nightly only.
-// Runs the listings of docs/recipes.md under load and through failures.
+// Runs the listings of examples/recipes/README.md under load and through failures.
 import { Effect, Layer, Schedule, Stream } from "effect"
 import { describe, expect, it } from "vitest"
 import { Memory } from "@sworm/sworm"
 import { makeWorld } from "../support/world.ts"
 import { importListing } from "./listings.ts"
+
+const RECIPES = "examples/recipes/README.md"
 
 /** The listings have no types here, so this type stands for all their sworms. */
 interface Client {
@@ -34,7 +36,7 @@ const start = async (live: unknown, ...processes: ReadonlyArray<[sworm: unknown,
 const numbers = (count: number) => Array.from({ length: count }, (_, at) => at)
 
 describe("the recipe for calls between sworms", async () => {
-  const { Guild, Guilds, Live, Player, Players } = await importListing("recipes", "const Guild =")
+  const { Guild, Guilds, Live, Player, Players } = await importListing(RECIPES, "const Guild =")
 
   it("responds to concurrent calls in both directions", async () => {
     const { call, run } = await start(Live, [Players, Player, "ada"], [Guilds, Guild, "owls"])
@@ -50,7 +52,7 @@ describe("the recipe for calls between sworms", async () => {
 })
 
 describe("the recipe for webhooks", async () => {
-  const { Post, Shop, ShopLayer, Shops } = await importListing("recipes", "class Post")
+  const { Post, Shop, ShopLayer, Shops } = await importListing(RECIPES, "class Post")
   const failures = { fails: Effect.fail("status 503"), throws: Effect.die("a bug"), hangs: Effect.never }
 
   it.each(Object.entries(failures))(
@@ -80,7 +82,7 @@ describe("the recipe for webhooks", async () => {
 })
 
 describe("the recipe for broadcasts", async () => {
-  const { Topic, TopicLayer, Topics } = await importListing("recipes", "const Topic =")
+  const { Topic, TopicLayer, Topics } = await importListing(RECIPES, "const Topic =")
 
   it("marks each gap in the events of a slow listener", async () => {
     const { call, pass, run, world } = await start(Layer.provide(Topics.layer, TopicLayer), [Topics, Topic, "lobby"])
@@ -103,7 +105,7 @@ describe("the recipe for broadcasts", async () => {
 })
 
 describe("the recipe for uploads", async () => {
-  const { Upload, UploadLayer, Uploads } = await importListing("recipes", "const Upload =")
+  const { Upload, UploadLayer, Uploads } = await importListing(RECIPES, "const Upload =")
 
   it("stores a chunk once if the caller retries after a timeout", async () => {
     const { call, run, world } = await start(Layer.provide(Uploads.layer, UploadLayer), [Uploads, Upload, "logo"])
@@ -118,7 +120,7 @@ describe("the recipe for uploads", async () => {
 })
 
 describe("the recipe for rate limits", async () => {
-  const { Quota, QuotaLayer, Quotas } = await importListing("recipes", "const Quota =")
+  const { Quota, QuotaLayer, Quotas } = await importListing(RECIPES, "const Quota =")
 
   it("allows two requests in each window", async () => {
     const { call, run } = await start(Layer.provide(Quotas.layer, QuotaLayer), [Quotas, Quota, "ada"])
@@ -130,7 +132,7 @@ describe("the recipe for rate limits", async () => {
 })
 
 describe("the recipe for entries that expire", async () => {
-  const { Inbox, Inboxes, InboxLayer } = await importListing("recipes", "const Inbox =")
+  const { Inbox, Inboxes, InboxLayer } = await importListing(RECIPES, "const Inbox =")
 
   it("removes an entry at its latest deadline", async () => {
     const { call, run } = await start(Layer.provide(Inboxes.layer, InboxLayer), [Inboxes, Inbox, "ada"])
