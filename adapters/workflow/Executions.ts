@@ -13,7 +13,12 @@ export interface ExecutionEntry {
   readonly startedMs: number | undefined
   /** When the execution entered its current status. */
   readonly sinceMs: number | undefined
-  /** Why the execution is stuck. For a finished execution, this describes its defect or failed compensation. */
+  /**
+   * Why the execution is stuck. For a finished execution, this describes its defect or failed compensation.
+   *
+   * A compensation has failed if it dies, or if its activity fails in its last attempt. The reason then says
+   * `its compensation "Refund" has failed`, even if your code ignores the error.
+   */
   readonly reason: string | undefined
   /** The first 200 characters of the idempotency key, if the workflow has the `ShowsKey` annotation. */
   readonly key?: string
@@ -65,6 +70,9 @@ export interface ExecutionDetails {
 export interface Executions {
   /**
    * Lists the executions of a workflow, sorted by id, without waking them. Filtering reads the names of all executions.
+   *
+   * A list can show an execution as finished a moment before `poll` does. The dashboard counts executions in the
+   * background, so a large count there is approximate.
    */
   readonly list: (
     workflow: Workflow.Any | string,
@@ -73,6 +81,9 @@ export interface Executions {
   /**
    * Describes an execution and its steps, starting at the index `from`. Returns `None` if the execution does not exist
    * or has expired.
+   *
+   * The dashboard's timeline can also show values. It hides any part of a value whose schema was `Redacted` when the
+   * value was stored. An `Option`, a map or a transformed value that contains such a part is hidden entirely.
    */
   readonly describe: (
     workflow: Workflow.Any | string,

@@ -13,11 +13,17 @@ import { TimelinePage, TimelineQuery } from "./timelineSchema.ts"
 export const statuses = ["NotStarted", "Running", "Suspended", "Stuck", "Succeeded", "Failed", "Interrupted"] as const
 
 /**
- * The status of an execution. `Succeeded`, `Failed` and `Interrupted` are final.
+ * The status of an execution.
  *
- * - `NotStarted`: a deferred was completed before `execute` was called.
- * - `Suspended`: the execution is waiting for a clock, a deferred or a child workflow.
- * - `Stuck`: the execution is waiting for `resume` or `interrupt`, or for a quarantine to end.
+ * - `NotStarted`: a deferred was completed before `execute` was called. Sworm keeps the value for `keepFor`.
+ * - `Running`: the workflow's body is running, or will run as soon as a node is available.
+ * - `Suspended`: the execution is waiting for a clock, a deferred, a queue or a child workflow. Unless it is large, it
+ *   leaves memory after 5 seconds.
+ * - `Stuck`: the execution is waiting for `resume` or `interrupt`, or for a quarantine to end. Its `reason` says why,
+ *   and `poll` returns `Suspended` with `failed: true`. If a sleeping child was deleted, the parent takes between 10
+ *   minutes and a day to notice. An `interrupt` of an execution whose stored values can't be decoded remains in effect.
+ * - `Succeeded`, `Failed` and `Interrupted`: the execution has finished and uses no memory. Sworm deletes it after
+ *   `keepFor`.
  */
 export type ExecutionStatus = typeof statuses[number]
 

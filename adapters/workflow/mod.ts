@@ -2,6 +2,46 @@
  * A durable engine for the workflows of effect/workflow. Each execution is a durable process, so the backend needs a
  * store.
  *
+ * docs/workflows.md is the guide. The following rules concern the members of Effect's own modules.
+ *
+ * **Activities.** In a healthy cluster, Sworm interrupts a running activity in only three cases: the activity loses a
+ * race, a sibling in `Effect.all` fails, or you call `interruptUnsafe`. A signal, a clock or a job's result for another
+ * branch doesn't disturb the activity. An execution that is interrupted during its last activity still succeeds.
+ *
+ * **Compensations.**
+ *
+ * - An activity that ran to completion is compensated if the execution fails. If a sibling branch fails while the
+ *   activity's result is being stored, the activity's branch still receives the result, and is interrupted at its next
+ *   step or wait. The same applies to a timeout, `Effect.race` and `interruptUnsafe`.
+ * - An activity whose node dies before storing the result is not compensated if a sibling's failure has already been
+ *   stored. If the node is lost while an activity finishes after `interrupt`, the activity runs again before its
+ *   compensation does.
+ * - `interrupt` propagates to all descendants, except `detached` children and children that a compensation starts.
+ * - Once a compensation has started, the execution can't succeed, even if you deploy different code.
+ * - A compensation can wait for a clock, a deferred, a queue or a child. During that wait, the execution keeps the
+ *   status `Running` and stays in memory.
+ * - Effect discards a compensation that was registered inside an activity once that activity has finished. A replay
+ *   skips a compensation that was registered inside `raceAll`.
+ *
+ * **Races.** An `Effect.timeout` that has expired stays expired in a replay. If one concurrent branch fails while
+ * others are still waiting, the execution stays in memory.
+ *
+ * **Replays.** Storing a step has a constant cost, and replaying finished steps sends no messages to children or
+ * queues. An execution replays each time it wakes, unless it is large and still in memory. An execution with at least
+ * 50 children, jobs or clocks, or 100 other steps, is *large*. It stays in memory for between 13 seconds and 5 minutes
+ * after each result, depending on its size, and a crash meanwhile loses nothing. A large execution still replays for
+ * every result in these cases:
+ *
+ * - It waits within a finalizer, which then runs at each suspension. Examples are `Effect.ensuring`, `Effect.onError`,
+ *   `Effect.scoped`, `Effect.acquireRelease` and a semaphore's permit. Compensations, `Workflow.addFinalizer`, spans
+ *   and provided services don't count. Nor does the `finally` block of a generator over which `Effect.forEach` loops.
+ * - It waits inside an activity or `DurableDeferred.into`.
+ * - It also waits for something that is not a step, such as `Effect.timeout`, a promise or a semaphore.
+ *
+ * **Nodes.** Each workflow is a sworm, such as `workflow/Order`, and each execution is a process that is named by its
+ * id, so `sworm explain ID` shows where an execution runs. Executions are not rebalanced when a node joins. Effect's
+ * `ClusterSchema.WithTransaction` and shard groups have no effect.
+ *
  * @example
  * ```ts
  * import { Effect, Layer, Schema } from "effect"
@@ -113,6 +153,15 @@ const makeEngineLayer = (
 /**
  * Provides a workflow engine. Provide it to the layers of the workflows that this node should run. The engine can also
  * start and signal workflows that run on other nodes.
+ *
+ * A payload and a result can each be up to 512 KiB of JSON. An execution can have up to 100,000 steps, with a total
+ * size of 64 MiB. If you pass a larger value from outside a workflow, your effect dies with `InvalidInput`. If a
+ * workflow exceeds a limit itself, the execution gets stuck.
+ *
+ * If no node implements a workflow, its calls wait and log `no node that hosts "workflow/Order"`. On a node with the
+ * database, `poll`, `resume` and `interrupt` return immediately if the execution doesn't exist.
+ *
+ * Unlike a shutdown, `sworm drain` and `sworm move` don't wait for running activities.
  */
 export const layer = (
   { finishWithin = DEFAULT_FINISH_MS, keepFor = "7 days", placement, ...others }: WorkflowOptions = {}
@@ -157,6 +206,12 @@ const makeQueuesLayer = (
 /**
  * Provides the queues for `DurableQueue` and `PersistedQueue`, kept in the backend's store. This node hosts a share of
  * the queued items.
+ *
+ * An item can be up to 512 KiB of JSON. An attempt of a job also counts as failed if its result exceeds that size, or
+ * if the worker can't decode the job, which can happen during a deploy.
+ *
+ * Each node holds up to 100,000 waiting jobs in memory, with a total size of up to 128 MiB. Beyond either limit, an
+ * offer fails with `The queues are full`. A workflow logs the problem and waits instead of failing.
  */
 export const layerQueues: Layer.Layer<QueueServices, never, Sworm.Backend> = makeQueuesLayer((retrier) =>
   Layer.unwrap(Effect.map(
@@ -167,7 +222,7 @@ export const layerQueues: Layer.Layer<QueueServices, never, Sworm.Backend> = mak
 
 /**
  * Provides the queue services on a node that produces or consumes items but hosts none. Unlike with `layerQueues`, the
- * node's backend needs no store.
+ * node's backend needs no store. At least one node in the cluster must have `layerQueues`.
  */
 export const layerQueuesClient: Layer.Layer<QueueServices, never, Sworm.Backend> = makeQueuesLayer(() =>
   Queues.layerClient
