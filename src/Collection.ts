@@ -2,6 +2,16 @@
  * A collection is an ordered key-value map that belongs to one process and stays in the database. A turn writes only
  * the entries that it changes, and the process wakes and moves without loading any entries.
  *
+ * A handler or a stream sees its own writes. Other code is more restricted:
+ *
+ * - **A handler with `Process.Reads`** can't write, and may see entries that are newer than the state that it has read.
+ *   If the two must be consistent, omit `Process.Reads`.
+ * - **`run`** reads in the same way. To write from `run`, use `Process.commit`.
+ * - **`init` and `acquire`** can't read or write collections, because they don't receive `self`. Load the entries in
+ *   the first handler that needs them, or in `run`.
+ *
+ * A read of an entry that isn't cached queries the database, and delays the next turn.
+ *
  * @example
  * ```ts
  * import { Effect, Ref, Schema } from "effect"
@@ -106,7 +116,16 @@ export interface CollectionPage<Key, Value> {
 /**
  * The operations on a collection. Writes are part of the current turn, so make them in a handler, in a handler's
  * stream, or in `Process.commit`. If the database is unavailable or a limit is exceeded, the turn is rolled back and
- * the caller receives a `CallError`.
+ * the caller receives a `CallError` with one of these codes:
+ *
+ * - `StoreUnavailable`: the store didn't respond to a read.
+ * - `Encoding`: a key, a value, a page or the writes of one turn exceed their limit, a value doesn't match its schema,
+ *   or a result above 1 MiB would exhaust the node's memory.
+ * - `Stopped`: the collection was cleared between two pages.
+ *
+ * If the turn was handling a timer or a send, Sworm retries the turn when the database is available again. `run` and
+ * forked fibers have no caller to report to. They wait while the store is unavailable, and die on any other error. In
+ * the `stop` hook, every error is a defect.
  */
 export interface Collection<State, Key, Value> {
   readonly type: Process.Any
@@ -121,7 +140,13 @@ export interface Collection<State, Key, Value> {
   /** Sets the value of a key. A value can be up to 128 KiB. */
   readonly set: (self: CollectionOwner<State>, key: Key, value: Value) => Effect.Effect<void>
   readonly remove: (self: CollectionOwner<State>, key: Key) => Effect.Effect<void>
-  /** Removes all entries, in constant time. */
+  /**
+   * Removes all entries, in constant time. A node reclaims their disk space later.
+   *
+   * A single read returns the entries from either before or after a turn that calls `clear`, never a mixture. If that
+   * turn falls between two pages of a scan, Sworm runs a handler with `Process.Reads` again, up to ten times. A scan in
+   * a stream, in `run` or through `States.entries` fails instead.
+   */
   readonly clear: (self: CollectionOwner<State>) => Effect.Effect<void>
 }
 

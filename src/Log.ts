@@ -3,6 +3,8 @@
  * kilobytes, regardless of the log's length. Prefer a `Collection` for new data, but note that a collection can't read
  * the data of an existing log.
  *
+ * Workflows keep their journals in logs.
+ *
  * @example
  * ```ts
  * import { Effect, Schema } from "effect"
