@@ -26,7 +26,13 @@ export interface Projection<Row, Type extends Process.Any = Process.Any> {
   readonly version?: string | undefined
 }
 
-/** The latest row of a process. */
+/**
+ * The latest row of a process.
+ *
+ * Versions only rise, and are at least the writer's time in milliseconds. They therefore also rise after you restore
+ * Sworm's database, unless a clock was ahead before. In that case, set the table's versions to 0, and delete its
+ * tombstones, before you rebuild.
+ */
 export interface ProjectedChange<Row, Key = unknown> {
   /** The name of the process. */
   readonly name: string
@@ -42,7 +48,12 @@ export interface ProjectedChange<Row, Key = unknown> {
 export interface ProjectedTable<Row, R = never, Key = unknown> {
   /** Applies up to 500 changes, each for another name. It is retried if it fails or takes more than 30 seconds. */
   readonly write: (changes: ReadonlyArray<ProjectedChange<Row, Key>>) => Effect.Effect<unknown, unknown, R>
-  /** The names that have a row in the table, in any order. */
+  /**
+   * The names that have a row in the table, in any order.
+   *
+   * Nothing is written while this stream fails. If your store creates its index with the first write, return an empty
+   * stream while the index is missing.
+   */
   readonly names: Stream.Stream<string, unknown, R>
 }
 
@@ -157,6 +168,13 @@ const projectionsOf = <Service>(
 /**
  * Keeps a table up to date with a projection. Provide this layer on the nodes that host the sworm. One of them writes
  * to the table, and another takes over if that node stops.
+ *
+ * Sworm retries a row if its write fails, the function throws, the row doesn't match its schema, or the state is
+ * unreadable. Thousands of failing rows delay the others.
+ *
+ * A damaged snapshot stops a backfill, as does a process that has no stored state and can't start. Changes are still
+ * written, but a process that was deleted on a host without the projection can keep its row until the backfill has
+ * finished.
  */
 export const layer = <Service, Types extends Process.Any, Key, Metadata, Row, R = never>(
   sworm: ProjectedSworm<Service, Types, Key, Metadata>,
@@ -214,6 +232,13 @@ export const layer = <Service, Types extends Process.Any, Key, Metadata, Row, R 
  * Waits until the table has every change that was stored before this call, including a backfill or a rebuild. During a
  * deploy that changes the projection, a caller with the new projection waits for the end of the deploy, and for the rebuild
  * that follows.
+ *
+ * The rebuild begins when the last old host has left, so allow for it in the `timeout`. After the `timeout`, this
+ * function fails with `Unavailable`. A caller with the projection of the table's last build, or with
+ * `waitForDeploy: false`, waits only for the changes, and for a backfill that has begun.
+ *
+ * This function works on any node that has the database, including a node with only `layerClient`. A test on a single
+ * node doesn't have to adjust the `TestClock`.
  */
 export const caughtUp = <Service, Types extends Process.Any, Key, Metadata>(
   sworm: ProjectedSworm<Service, Types, Key, Metadata>,
@@ -229,7 +254,13 @@ export const caughtUp = <Service, Types extends Process.Any, Key, Metadata>(
     })
   })
 
-/** Starts to write the row of every process again. The table stays usable, and `caughtUp` waits for the end. */
+/**
+ * Starts to write the row of every process again. The table stays usable, and `caughtUp` waits for the end.
+ *
+ * The option `deleteUnknown`, like `--delete-unknown`, permits the deletion of all unknown rows for one comparison.
+ * That comparison follows the backfill, and uses the table that the program has by then, even after a deploy. To
+ * withdraw the permission before the deletions begin, rebuild again without the option.
+ */
 export const rebuild = <Service, Types extends Process.Any, Key, Metadata>(
   sworm: ProjectedSworm<Service, Types, Key, Metadata>,
   projection: Projection<unknown, NoInfer<Types>>,

@@ -11,7 +11,24 @@ import { RowWrites } from "./rowWrites.ts"
 import { defaultTombstones, Tombstones } from "./tombstones.ts"
 import { inInterruptibleTransaction } from "./transaction.ts"
 
-/** The options of `Projection.sqlTable`. */
+/**
+ * The options of `Projection.sqlTable`.
+ *
+ * The column for the name must store each name unchanged. For example, the row is rejected if a `UUID` column would
+ * convert its name to lower case. A name that the column can't represent has no row, so its deletion succeeds.
+ *
+ * Tombstones are kept for at least a week, and an older write can be rejected. A table name of 63 bytes leaves no room
+ * for the suffix, so its tombstones are in `sworm_<hash>_tombstones`. If your database user can't create tables, create
+ * the table of tombstones yourself:
+ *
+ * ```sql
+ * CREATE TABLE report_tombstones (
+ *   hash TEXT PRIMARY KEY,
+ *   version BIGINT NOT NULL,
+ *   UNIQUE (version, hash)
+ * );
+ * ```
+ */
 export interface SqlTableOptions {
   /**
    * The name of your table, which may begin with a schema and a dot.
@@ -38,6 +55,14 @@ const supportedClient = Effect.filterOrFail(
 /**
  * Implements `write` and `names` for a table in the PostgreSQL or SQLite database of a `SqlClient`. The projection's schema
  * must be a struct. You create the table, with a column for the name, one for the version, and one for each field.
+ *
+ * Each field goes to the column with the same name, after any `transformQueryNames` of your client. Other columns keep
+ * their values, and need a default if they are `NOT NULL`. See docs/projections.md#write-to-a-sql-table for the types.
+ *
+ * Sworm converts a field by its schema, so the string `"10115"` of a `Schema.Json` stays a JSON string, with quotes.
+ * The node warns once if that column is not declared as JSON. A field that is always a string reaches a JSON column as
+ * it is, and must be JSON text. A number stays a number in a SQLite column without a type, but a column may round a
+ * number. In PostgreSQL, NUL and half of a surrogate pair become U+FFFD.
  */
 export const sqlTable = <Row extends object>(
   projection: Projection<Row>,
