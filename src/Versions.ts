@@ -3,6 +3,22 @@
  * migration from each one to the next. Migrations run when a value is read. Data that was stored without versions
  * counts as the first version.
  *
+ * **Unknown fields.** Without a new version, a node preserves the fields that its program doesn't declare. See
+ * docs/migrations.md#unknown-fields-of-a-state.
+ *
+ * An element of an array, a map or a set carries its unknown fields under a symbol, and so does the value of a
+ * collection. They follow the element if you pass it on, or copy it with a spread. `Equal.equals` compares them, too,
+ * except in the members of a `HashSet` and the keys of a `HashMap`.
+ *
+ * Other copies drop the symbol: those by `structuredClone`, by a schema's `make`, by the constructor of a
+ * `Schema.Class`, by a transformation, or field by field. In a state, such a copy keeps its unknown fields as long as
+ * it is unchanged. If a turn replaces the element by one that resembles it, for example by its id, Sworm rolls the turn
+ * back, and its call fails with `would erase the field`. Types with `snapshot: false` have no such check.
+ *
+ * The same rules protect a collection's value if a turn reads it, and then sets its key. If the turn has also read
+ * other values of that collection, it may have exchanged them, so any write that drops an unknown field fails. A turn
+ * that sets a key without having read it, or after removing it, replaces the whole value.
+ *
  * @example
  * ```ts
  * import { Schema } from "effect"
@@ -40,6 +56,9 @@ export interface VersionList<A> {
    * Adds a version. `up` runs whenever an older value is read, so it must be pure. While you provide `down`, values are
    * still written in the previous version, which the previous deployment can read. A state that was already stored in
    * the new version stays in that version.
+   *
+   * Once a process has read a collection entry in the new version, it writes that collection in the new version until
+   * the process sleeps or moves. An entry that the process reads and writes back therefore keeps its new fields.
    */
   to<S extends Schema.Top>(
     schema: S,
