@@ -228,17 +228,19 @@ describe("[U9] the differences between the settings of two nodes", () => {
   })
 })
 
-it("[U9] the page on troubleshooting lists each compared option with its log level and consequence", () => {
+it("[U9] the page on troubleshooting lists each compared option with its log level", () => {
   const page = readFileSync(new URL("../../docs/troubleshooting.md", import.meta.url), "utf8")
-  const rows = new Map<DifferenceRule, Array<string>>()
-  for (const [option, rule] of Object.entries<DifferenceRule>(optionRules)) {
-    rows.set(rule, [...rows.get(rule) ?? [], `\`${option}\``])
-  }
-  const table = [...rows].map(([{ advice, follows, matters }, options]) => {
-    // the page gives the usual advice once, above the table
-    const isUsual = advice === (matters ? "Give all nodes the same value" : "Nothing to do while a rollout changes it")
-    return `| ${options.join(", ")} | ${matters ? "warning" : "info"} | ${follows}${isUsual ? "" : `. ${advice}`} |`
+  const table = [true, false].map((matters) => {
+    const options = Object.entries<DifferenceRule>(optionRules).filter(([, rule]) => rule.matters === matters)
+    return `| ${matters ? "warning" : "info"} | ${options.map(([option]) => `\`${option}\``).join(", ")} |`
   })
   const [, section = ""] = page.split("## Nodes have different settings")
-  assert.deepStrictEqual(section.split("\n## ")[0]!.split("\n").filter((line) => line.startsWith("| `")), table)
+  assert.deepStrictEqual(section.split("\n## ")[0]!.split("\n").filter((line) => line.includes(" | `")), table)
+})
+
+it("[U9] the log line of each compared option has its consequence and its advice", () => {
+  for (const [option, rule] of Object.entries<DifferenceRule>(optionRules)) {
+    const line = lineOf({ ...rule, option, of: [], here: "1", there: "2" }, "b")
+    assert.include(line, `${rule.follows}. ${rule.advice}`)
+  }
 })

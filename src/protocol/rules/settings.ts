@@ -39,8 +39,8 @@ const harmlessRule = (consequence: string, advice = "Nothing to do while a rollo
 const localValueRule = harmlessRule(LOCAL_VALUE_CONSEQUENCE)
 
 /**
- * The consequence of each option that differs between two nodes. The troubleshooting page has the same table, and a test
- * compares the two.
+ * The consequence of each option that differs between two nodes. The troubleshooting page lists the same options, and
+ * a test compares the two.
  */
 export const optionRules = {
   placement: warningRule(
