@@ -19,8 +19,10 @@ import {
 const { assertRunsInTwoTerminals, place, sh, writeFiles } = useProjects()
 
 const installPage = readFileSync(join(root, "docs/install.md"), "utf8")
-const [byPathLines = "", pathsForBun = ""] = blocksOf("docs/install.md", "Import mod.ts")
-const [byPathForDeno = "", byPathForBun = "", byPathForNode = ""] = byPathLines.split("\n")
+const [byPathForDeno = "", byPathForBun = "", byPathForNode = "", pathsForBun = ""] = blocksOf(
+  "docs/install.md",
+  "Import mod.ts"
+).map((block) => block.trimEnd())
 
 /** The files that a project has before it installs Sworm. */
 const OWN_SETTINGS: Readonly<Record<string, string>> = {

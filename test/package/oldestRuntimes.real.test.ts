@@ -18,7 +18,7 @@ import {
 
 const { assertRunsInTwoTerminals, place, sh, writeFiles } = useProjects()
 
-const byPathForNode = /^npm install .*/m.exec(blocksOf("docs/install.md", "Import mod.ts")[0]!)![0]
+const byPathForNode = /^npm install .*/m.exec(blocksOf("docs/install.md", "Import mod.ts").join(""))![0]
 
 for (const { install, name, need: withOldestRuntime, version } of oldestRuntimes) {
   needing(onNode, withOldestRuntime).describe(`${name} ${version}`, () => {
