@@ -5,7 +5,7 @@
  *     node examples/deploy/gossip.ts
  *     curl -X POST http://127.0.0.1:8080/counters/visits
  *
- * docs/deploy.md#deploy-without-a-database has its manifest.
+ * README.md has its manifest.
  */
 import { Effect, Layer } from "effect"
 import { HttpRouter } from "effect/http"

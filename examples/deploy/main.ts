@@ -5,7 +5,7 @@
  *     curl -X POST http://127.0.0.1:8080/counters/visits
  *     curl http://127.0.0.1:4180/ready
  *
- * docs/deploy.md has the manifests, which run it on PostgreSQL.
+ * README.md has the manifests, which run it on PostgreSQL.
  */
 import { Layer } from "effect"
 import { HttpRouter } from "effect/http"

@@ -1,4 +1,4 @@
-// Both programs of examples/deploy run with the permissions of the Deno image in docs/deploy.md.
+// Both programs of examples/deploy run with the permissions of the Deno image in examples/deploy/README.md.
 import { Effect } from "effect"
 import { randomUUID } from "node:crypto"
 import { expect } from "vitest"

@@ -1,4 +1,4 @@
-/** The manifests of docs/deploy.md, parsed. */
+/** The manifests of examples/deploy/README.md, parsed. */
 import type { IDeployment, IStatefulSet } from "kubernetes-models/apps/v1"
 import type { IPodDisruptionBudget } from "kubernetes-models/policy/v1"
 import { readFileSync } from "node:fs"
@@ -8,11 +8,14 @@ import { root } from "../../scripts/run.ts"
 
 const read = (name: string): string => readFileSync(join(root, `docs/${name}.md`), "utf8")
 
-export const page = read("deploy")
+/** The guide, which has the command that bundles a program, and the example's README, which has the manifests. */
+export const page = read("deploy") + readFileSync(join(root, "examples/deploy/README.md"), "utf8")
 
-export const blocks = (language: string, name = "deploy"): ReadonlyArray<string> =>
+export const blocks = (language: string, name?: string): ReadonlyArray<string> =>
   Array.from(
-    read(name).matchAll(new RegExp(`^\`\`\`${language}(?: \\[\\w+\\])?\n(.*?)^\`\`\`$`, "gms")),
+    (name === undefined ? page : read(name)).matchAll(
+      new RegExp(`^\`\`\`${language}(?: \\[\\w+\\])?\n(.*?)^\`\`\`$`, "gms")
+    ),
     ([, text]) => text!
   )
 

@@ -1,4 +1,4 @@
-// The Kubernetes manifests of docs/deploy.md place their pods as that page says, whichever choices Kubernetes makes.
+// The manifests of examples/deploy place their pods as docs/deploy.md says, whichever choices Kubernetes makes.
 import { describe, expect, it } from "vitest"
 import { type History, inOrder, modelOf, running, type Workload } from "./kubernetesModel.ts"
 import { deployment, gossipContainer, statefulSet } from "./manifests.ts"

@@ -1,4 +1,4 @@
-// A cluster without a database keeps every count through the histories of the StatefulSet in docs/deploy.md.
+// A cluster without a database keeps every count through the histories of the StatefulSet in examples/deploy/README.md.
 import { Effect } from "effect"
 import { describe, expect, it } from "vitest"
 import { TestCluster } from "@sworm/sworm/testing"

@@ -1,5 +1,5 @@
 // Nightly only.
-// The manifests of docs/deploy.md match their schemas, and fit the programs in examples/deploy.
+// The manifests of examples/deploy/README.md match their schemas, and fit the programs in examples/deploy.
 import { Deployment, StatefulSet } from "kubernetes-models/apps/v1"
 import { PodDisruptionBudget } from "kubernetes-models/policy/v1"
 import { Service } from "kubernetes-models/v1"
@@ -29,7 +29,7 @@ const ofKubernetes = Object.fromEntries(container.env!.map(({ name, value }) => 
 /** The time between SIGTERM and SIGKILL that docs/upgrading.md asks for. */
 const GRACE_SECONDS = 30
 
-describe("docs/deploy.md", () => {
+describe("examples/deploy/README.md", () => {
   it("has manifests that match Kubernetes' schemas", () => {
     expect(new Set(manifests.map(({ kind }) => kind))).toEqual(new Set(Object.keys(kinds)))
     for (const manifest of manifests) {

@@ -1,4 +1,4 @@
-/** A balancer in front of web servers: haproxy or nginx, configured as docs/deploy.md says. */
+/** A balancer in front of web servers: haproxy or nginx, configured as examples/deploy/README.md says. */
 import { Effect, type Scope } from "effect"
 import { spawn } from "node:child_process"
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs"
@@ -17,11 +17,11 @@ export const withBalancer = (balancer: Balancer): Need => ({
   otherwise: `no "${balancer}" in PATH: install it ("apt-get install ${balancer}", "brew install ${balancer}")`
 })
 
-/** The block of the guide that begins with the name of this file. Only its addresses are replaced. */
+/** The block of that page that begins with the name of this file. Only its addresses are replaced. */
 const documented = (file: string, port: number, servers: ReadonlyArray<number>): string => {
-  const blocks = readFileSync(new URL("../../../docs/deploy.md", import.meta.url), "utf8").split(/^```.*\n/m)
+  const blocks = readFileSync(new URL("../../../examples/deploy/README.md", import.meta.url), "utf8").split(/^```.*\n/m)
   const block = blocks.find((text) => text.startsWith(`# ${file}\n`))
-  if (block === undefined) throw new Error(`docs/deploy.md has no ${file}`)
+  if (block === undefined) throw new Error(`examples/deploy/README.md has no ${file}`)
   let next = 0
   const local = block.replace(/^( +server (?:\w+ )?)[\d.]+:\d+/gm, (_, start) => `${start}127.0.0.1:${servers[next++]}`)
     .replace(/^( +(?:bind|listen)) :?80\b/m, `$1 127.0.0.1:${port}`)

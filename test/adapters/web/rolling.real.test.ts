@@ -1,5 +1,5 @@
 // Nightly only.
-// The configurations of docs/deploy.md: what passes through them, and a rolling restart behind them.
+// The configurations of examples/deploy/README.md: what passes through them, and a rolling restart behind them.
 import { afterAll, assert } from "@effect/vitest"
 import { Effect, Fiber, Option, Stream } from "effect"
 import { WebSocket } from "ws"
