@@ -10,7 +10,7 @@ import { figureOf, headlines } from "./families.ts"
 import { workloads } from "./goals.ts"
 import { cellsOfRounds, COLUMNS, loadAverages, loadResults } from "./incidents/results.ts"
 import { type Line, PUBLISHED } from "./measure.ts"
-import { MAIN_RUNS, quotedRuns, type ReadmeRows, readmeRows, type Row } from "./quoted.ts"
+import { quotedRuns, type ReadmeRows, readmeRows, type Row } from "./quoted.ts"
 import { loadRun, type Run, RUN_NAMES, type RunName } from "./results.ts"
 
 const at = (path: string): URL => new URL(`../${path}`, import.meta.url)
@@ -140,9 +140,7 @@ const incidentSection = (): string => {
 /** The pages that quote figures, and the text between their marks. */
 export const readQuotes = (): Readonly<Record<string, string>> => ({
   "README.md": readmeFigures(),
-  "docs/performance.md": [...MAIN_RUNS.map(section), incidentSection()].join("\n\n"),
-  "docs/internals/figures.md": RUN_NAMES.filter((name) => !MAIN_RUNS.includes(name)).map(section).join("\n\n"),
-  "bench/README.md": workloadTable()
+  "bench/README.md": [...RUN_NAMES.map(section), incidentSection(), "## What is measured", workloadTable()].join("\n\n")
 })
 
 const MARKS = ["<!-- figures -->", "<!-- end of figures -->"] as const

@@ -136,9 +136,6 @@ export const quotedRuns: Readonly<Record<RunName, { readonly heading: string; re
   others: { heading: "Other figures", rows: otherRows }
 }
 
-/** The runs that `docs/performance.md` quotes. `docs/internals/figures.md` has the others. */
-export const MAIN_RUNS: ReadonlyArray<RunName> = ["core", "reference", "entities", "wakes", "editing", "tables"]
-
 /** Rows of the README that come from one run, and a sentence that says what they measure. */
 export interface ReadmeRows {
   readonly run: RunName

@@ -34,7 +34,7 @@ const summed = (worlds: ReadonlyArray<Report>): Report => {
   return { worlds: worlds.length, walks: sum("walks"), checks: sum("checks"), failed }
 }
 
-/** Compares failovers with their goal. Their times are in docs/performance.md, from the benchmark. */
+/** Compares failovers with their goal. Their times are in bench/README.md, from the benchmark. */
 const againstGoal = (report: Report): string => {
   const { goal_ms, ms, runs } = report as { goal_ms: number; ms: { lastAnswered: { max: number } }; runs: number }
   const longest = ms.lastAnswered.max
