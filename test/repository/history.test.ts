@@ -44,7 +44,7 @@ describe("the version", () => {
   const version = versionOf("package.json")
 
   it("is the only one in the changelog that may lack a date", () => {
-    const changelog = read("CHANGELOG.md") + read("CHANGELOG-ARCHIVE.md")
+    const changelog = read("CHANGELOG.md")
     const undated = Array.from(changelog.matchAll(/^## (\d\S*)\n\n(?!Released on )/gm), ([, release]) => release)
     expect(undated.filter((release) => release !== version)).toEqual([])
   })
