@@ -77,3 +77,12 @@ export const apiModules: ReadonlyArray<ApiModule> = Object.values(apiSections).f
 
 /** The address of a module's page on the site. */
 export const routeOf = ({ page }: ApiModule): string => `/api/${page.replace(/\/index$/, "/")}`
+
+/** The title of each page that scripts/tables.ts generates, by its name below `docs/api`. */
+export const apiTables = {
+  options: "Options and limits",
+  subcommands: "Subcommands",
+  conditions: "Conditions",
+  metrics: "Metrics",
+  routes: "Routes of the admin API"
+} as const

@@ -18,6 +18,7 @@ import { type Outcome, root, run, toolRuntime } from "./run.ts"
 import { largeHeapFlags } from "./runtimes.ts"
 import { addressOf, serveSite } from "./serveSite.ts"
 import { siteBase } from "./siteBase.ts"
+import { writeTables } from "./tables.ts"
 
 const runTool = (path: string, args: ReadonlyArray<string>): Promise<Outcome> => {
   const { argsFor, command, name } = toolRuntime()
@@ -31,6 +32,7 @@ const folder = join(root, "docs/.vitepress/dist")
 if (command === "serve") console.log("Building the site, which takes a minute or two.")
 const api = await runTool("typedoc/bin/typedoc", ["--options", "docs/typedoc.json", "--logLevel", "Error"])
 if (api.code !== 0) process.exit(api.code)
+await writeTables(root)
 writePages()
 const site = await runTool("vitepress/bin/vitepress.js", [command === "dev" ? "dev" : "build", "docs", ...options])
 if (command === "dev" || site.code !== 0) process.exit(site.code)

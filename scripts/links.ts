@@ -1,8 +1,10 @@
 // Finds broken links: in the pages of the repository, and in the built site.
-import { readdirSync, readFileSync, statSync } from "node:fs"
+import { existsSync, readdirSync, readFileSync, statSync } from "node:fs"
 import { join } from "node:path"
 import { dirname, join as joinPath, normalize } from "node:path/posix"
+import process from "node:process"
 import { anchorOf } from "./anchors.ts"
+import { apiModules, apiTables } from "./apiModules.ts"
 import { root } from "./run.ts"
 
 const withoutCode = (page: string): string => page.replace(/^([ \t]*)(`{3,})[^\n]*\n.*?^\1\2[ \t]*$/gms, "")
@@ -46,18 +48,25 @@ export const pagesIn = (folder: string): Array<string> =>
     return path.endsWith(".md") ? [path] : []
   }).sort()
 
+/** The paths of the READMEs of the single examples. */
+export const exampleReadmes = (): Array<string> =>
+  readdirSync(join(root, "examples")).map((name) => `examples/${name}/README.md`)
+    .filter((path) => existsSync(join(root, path))).sort()
+
 /** All pages except generated ones. */
 export const readPages = (): ReadonlyMap<string, string> => {
-  const others = [
-    "README.md",
-    "CHANGELOG.md",
-    "CHANGELOG-ARCHIVE.md",
-    "CONTRIBUTING.md",
-    "examples/README.md",
-    "bench/README.md"
-  ]
-  return new Map([...others, ...pagesIn("docs")].map((path) => [path, readFileSync(join(root, path), "utf8")]))
+  const others = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "examples/README.md", "bench/README.md"]
+  const paths = [...others, ...exampleReadmes(), ...pagesIn("docs")]
+  return new Map(paths.map((path) => [path, readFileSync(join(root, path), "utf8")]))
 }
+
+const apiPaths: ReadonlySet<string> = new Set(
+  ["index", ...Object.keys(apiTables), ...apiModules.map(({ page }) => page)].map((page) => `docs/api/${page}.md`)
+)
+
+/** Whether the repository has this file, or a build of the site generates it. */
+export const isFile = (path: string): boolean =>
+  path.startsWith("docs/api/") ? apiPaths.has(path) : existsSync(join(root, path))
 
 /** The addresses in a file of the built site: links, scripts, styles and images. */
 const addressesIn = (path: string, text: string): ReadonlySet<string> => {
@@ -93,4 +102,12 @@ export const badSiteLinks = (folder: string, base: string): Array<string> => {
       return file === undefined || (anchor !== undefined && !anchors.get(file)?.has(anchor))
     }).map((address) => `${path}: ${address}`)
   )
+}
+
+// `node scripts/links.ts` lists the broken links without a build. Only a build checks anchors in the pages of modules.
+if (import.meta.main) {
+  const { tablePages } = await import("./tables.ts")
+  const bad = badLinks(new Map([...readPages(), ...await tablePages()]), isFile)
+  for (const link of bad) console.log(link)
+  if (bad.length > 0) process.exitCode = 1
 }

@@ -194,7 +194,7 @@ const withMainFunction = (url: string, page: string): string => {
   const [found, section] = new RegExp(`(?:^\\*{3}\\n\\n)?(^### ${name}\\(\\)\\n[^]*?\\n)(?=\\*{3}\\n|## )`, "m").exec(
     page
   )!
-  const table = `**Options** ([all options and limits](/options))\n\n${options()}\n\n`
+  const table = `**Options** ([all options and limits](/api/options))\n\n${options()}\n\n`
   return page.replace(found, "").replace("## Functions\n\n", (heading) => heading + section + table)
 }
 

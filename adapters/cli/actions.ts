@@ -181,7 +181,7 @@ export const forget = Command.make(
 ).pipe(
   Command.withDescription(
     "Evicts a dead node whose machine you have confirmed as stopped. The node no longer counts towards a majority, " +
-      `no process waits for its states, and sleeping processes can leave memory again. ${PARTITION_WARNING}`
+      `and no process waits for its states. ${PARTITION_WARNING}`
   ),
   Command.withShortDescription("Evicts a dead node that has certainly stopped. Deletes no process")
 )

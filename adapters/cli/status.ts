@@ -14,7 +14,7 @@ interface ReadyResponse {
 
 const pluralize = (amount: number, noun: string): string => `${amount} ${noun}${amount === 1 ? "" : "s"}`
 
-/** Appends the name of the condition, by which users find its entry in the troubleshooting guide. */
+/** Appends the name of the condition, by which users find its row in docs/api/conditions.md. */
 const titleOf = ({ condition, text }: Finding): string => condition === undefined ? text : `${text} [${condition}]`
 
 export const statusOf = (

@@ -1,6 +1,6 @@
 /**
  * The list of conditions: what can be wrong with a cluster and needs an operator. The log, `sworm status`, `sworm doctor`, the
- * dashboard and the metrics all show the result of `conditionsOf`. Each condition has an alert and an entry in troubleshooting.
+ * dashboard and the metrics all show the result of `conditionsOf`. Each condition has an alert and a row in docs/api/conditions.md.
  */
 import { CUT_OFF_ADVICE, LOST_QUORUM_ADVICE } from "../../src/protocol/rules/lostQuorum.ts"
 import { SHARED_TABLE_ADVICE, UNKNOWN_ROWS_ADVICE } from "../../src/durable/projections/rules.ts"

@@ -85,7 +85,7 @@ groups:
         annotations:
           summary: "Clocks differ by {{ $value }} s, seen from {{ $labels.instance }}"
           action: "sworm doctor says which; run a time service on all machines"
-  # One alert for each condition of docs/troubleshooting.md. Every node reports those of the whole cluster.
+  # One alert for each condition of docs/api/conditions.md. Every node reports those of the whole cluster.
   - name: sworm-conditions
     rules:
       - alert: SwormStoreFails

@@ -1,4 +1,4 @@
-// The fixed limits of docs/options.md. Their values are read from the source.
+// The fixed limits of docs/api/options.md. Their values are read from the source.
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
 import { root } from "../run.ts"
@@ -205,9 +205,7 @@ const ofViews = (): ReadonlyArray<Limit> => [
   ["concurrent calls on one connection", count("adapters/web/connections.ts", "MAX_RUNNING")],
   [
     "calls of one page at one process, except read-only calls",
-    `${
-      count("adapters/web/callConcurrency.ts", "WINDOW_SIZE")
-    }; further calls [wait](./web-reference.md#the-call-window)`
+    `${count("adapters/web/callConcurrency.ts", "WINDOW_SIZE")}; further calls wait`
   ],
   [
     "recently active clients that `rateLimit` tracks",
@@ -280,5 +278,11 @@ export const limits = (): ReadonlyArray<string> => [
   tableOf("inboxes", ofInboxes()),
   tableOf("stores", ofStores()),
   tableOf("views and browsers", ofViews()),
-  tableOf("nodes", ofNodes())
+  tableOf("nodes", ofNodes()),
+  "A registration with a short name takes about 200 bytes on a strict backend, plus its metadata, groups and timers. " +
+  "The epochs in fencing tokens overflow after about 10¹² transactions.",
+  "A stream survives the loss of its connection if there is another connection within 3 seconds.",
+  "A snapshot also holds the latest responses to other nodes, up to a quarter of `maxStateBytes`. If the node is lost " +
+  "before a caller has received an earlier response, that call fails with `OutcomeUnknown`, and its message says that " +
+  "the call was executed."
 ]

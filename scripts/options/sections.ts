@@ -1,4 +1,4 @@
-// The sections of docs/options.md: which interfaces belong to which function.
+// The sections of docs/api/options.md: which interfaces belong to which function.
 import { joined, tableOf } from "./docstrings.ts"
 
 /** The options of `Process.make`, which its reference shows, too. */
@@ -10,15 +10,15 @@ export const ofSwormService = (): string => tableOf("src/Sworm.ts", ["SwormOptio
 /** Headings, paragraphs and tables, in the order of the page. */
 export const sections = (): ReadonlyArray<string> => [
   "## Setup",
-  "[`Setup.layer` and `Setup.start`](./backends.md#set-up-a-node) take the following options. " +
+  "[`Setup.layer` and `Setup.start`](../backends.md#set-up-a-node) take the following options. " +
   "`signals` applies only to `Setup.start` and\n" +
   "`Setup.startWithoutDatabase`. For a layer, use `Setup.runMain`.",
   tableOf("adapters/setup/options.ts", ["SetupOptions", "SetupStartOptions"]),
-  "They also take [the options of their layers](./layers.md#compose-the-layers-yourself), " +
+  "They also take [the options of their layers](../layers.md#compose-the-layers-yourself), " +
   "such as `cluster`, `labels` and `expect`.",
 
   "## Process.make",
-  "`Process.make(name, options)` declares a [process type](./processes.md).",
+  "`Process.make(name, options)` declares a [process type](../processes.md).",
   ofProcessMake(),
   '`snapshot` is `false`, `"eachCall"`, or an object with these fields.',
   tableOf("src/Process.ts", ["SnapshotOptions"]),
@@ -29,19 +29,19 @@ export const sections = (): ReadonlyArray<string> => [
   tableOf("src/Process.ts", ["Implementation"]),
   "A timer (`timers.after`, `every`, `at` and `cron`) takes `id`, and `Process.commit` takes `timeout`:",
   tableOf("src/Process.ts", ["TimerOptions", "CommitOptions"]),
-  "A type that [sends](./sends.md) needs `returned`, and `self.send` takes `start`:",
+  "A type that [sends](../sends.md) needs `returned`, and `self.send` takes `start`:",
   tableOf("src/Sends.ts", ["Returning", "SendOptions"]),
   "A view (`View.of`) takes:",
   tableOf("src/View.ts", ["ViewOptions"]),
 
   "## Collections",
-  "[`Collection.of`](./collections.md) takes:",
+  "[`Collection.of`](../collections.md) takes:",
   tableOf("src/Collection.ts", ["CollectionOptions"]),
   "A collection's `list` and `removeRange` take the following options. `count` takes `prefix`, `after` and `before`.",
   tableOf("src/Collection.ts", ["KeyBounds", "ListOptions"]),
-  "[`Index.find` and `Index.count`](./collections.md#indexes-query-processes-by-their-state) take:",
+  "[`Index.find` and `Index.count`](../collections.md#indexes-query-processes-by-their-state) take:",
   tableOf("src/Index.ts", ["FindOptions"]),
-  "[`States.stream` and `States.check`](./backups.md#inspect-export-and-edit-stored-data) take:",
+  "[`States.stream` and `States.check`](../backups.md#inspect-export-and-edit-stored-data) take:",
   tableOf("src/States.ts", ["StatesOptions"]),
 
   "## Sworm.Service",
@@ -135,7 +135,7 @@ export const sections = (): ReadonlyArray<string> => [
   "## Stores",
   "`Sql.layer` takes `prefix` and `schema`, and `Sql.layerSqlite` takes `file`:",
   tableOf("adapters/sql/mod.ts", ["SqlOptions", "SqliteOptions"]),
-  "For [an upgrade](./upgrading.md), both stores and `Setup` also take:",
+  "For [an upgrade](../upgrading.md), both stores and `Setup` also take:",
   tableOf("adapters/sql/import/options.ts", ["ImportOptions"]),
   "`Sql.backup` takes:",
   tableOf("adapters/sql/backup.ts", ["BackupOptions"]),
@@ -161,7 +161,7 @@ export const sections = (): ReadonlyArray<string> => [
   tableOf("adapters/web/rateLimits.ts", ["RateLimitOptions"]),
   "`Web.layer` and `Web.served` take the options of a process type:",
   tableOf("adapters/web/servedTypes.ts", ["ServedOptions", "NameOptions"]),
-  "[`Web.servedQuery`](./browsers.md#live-lists) takes `allow`, `recheckEvery` and these options:",
+  "[`Web.servedQuery`](../browsers.md#live-lists) takes `allow`, `recheckEvery` and these options:",
   tableOf("adapters/web/servedQuery.ts", ["QueryOptions"]),
   "`Web.layerServer` takes:",
   tableOf("adapters/web/server.ts", ["ServerOptions"]),
@@ -184,7 +184,7 @@ export const sections = (): ReadonlyArray<string> => [
   tableOf("adapters/room/options.ts", ["RoomLimits"]),
 
   "## Projections",
-  "[`Projection.of`](./projections.md) takes:",
+  "[`Projection.of`](../projections.md) takes:",
   tableOf("adapters/projection/projection.ts", ["ProjectionOptions"]),
   "`Projection.sqlTable` takes:",
   tableOf("adapters/projection/sqlTable.ts", ["SqlTableOptions"]),
@@ -208,7 +208,7 @@ export const sections = (): ReadonlyArray<string> => [
   tableOf("adapters/observe/server.ts", ["ServeOptions"]),
 
   "## TestCluster.run",
-  "[`TestCluster.run`](./testing.md) takes:",
+  "[`TestCluster.run`](../testing.md) takes:",
   tableOf("adapters/testing/types.ts", ["TestClusterOptions"]),
   "The cluster's `add` and `restart` take:",
   tableOf("adapters/testing/types.ts", ["TestNodeOptions"])

@@ -4,8 +4,9 @@ import { join } from "node:path"
 import { describe, expect, it } from "vitest"
 import { anchorsOf, readPages } from "../../scripts/links.ts"
 import { root } from "../../scripts/run.ts"
+import { tablePages } from "../../scripts/tables.ts"
 
-const pages = readPages()
+const pages = new Map([...readPages(), ...await tablePages()])
 
 /** Whether the docs have an address like `state#snapshots`. */
 const exists = (address: string): boolean => {

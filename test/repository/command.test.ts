@@ -1,12 +1,10 @@
-// docs/command.md has the subcommands and flags that the command has.
-import { readFileSync } from "node:fs"
+// The help of the command, and the list of subcommands that is generated from it.
 import { expect, it } from "vitest"
-import { COMMAND_PAGE, helpOf, withSubcommands } from "../../scripts/command.ts"
+import { helpOf, notes, subcommandsPage } from "../../scripts/tables/subcommands.ts"
 
-it("docs/command.md matches the command: `node scripts/command.ts` writes it", async () => {
-  const page = readFileSync(COMMAND_PAGE, "utf8")
-  expect(page).toBe(await withSubcommands(page))
-  for (const text of ["### sworm state set NAME FILE", "`--drop-state`", "Default: `4100`"]) {
+it("the list of subcommands has their arguments, flags, defaults and notes", async () => {
+  const page = await subcommandsPage()
+  for (const text of ["## sworm state set NAME FILE", "`--drop-state`", "Default: `4100`", ...notes.values()]) {
     expect(page).toContain(text)
   }
 })

@@ -1,5 +1,5 @@
-// docs/options.md matches the docstrings (scripts/options.ts) and has every option, and the docstrings state the defaults
-// that the code applies.
+// The generated page of options (scripts/options.ts) has every option, and the docstrings state the defaults that the code
+// applies.
 import { readdirSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 import { assert, describe, it } from "vitest"
@@ -45,12 +45,8 @@ const interfaces = ["src", "adapters"]
       .map(([, name]) => [path, name!] as const)
   )
 
-describe("docs/options.md", () => {
-  const page = read("docs/options.md")
-
-  it("matches the source: `node scripts/options.ts` writes it", () => {
-    assert.strictEqual(page, optionsPage())
-  })
+describe("the page of options", () => {
+  const page = optionsPage()
 
   it("has each option of each interface, with a meaning", () => {
     const options = interfaces.flatMap(([path, name]) => optionsOf(path, name).map((one) => ({ ...one, of: name })))

@@ -8,13 +8,14 @@ import { CONDITIONS } from "../../../adapters/observe/conditions.ts"
 import { failingCalls } from "../../../adapters/observe/failingCalls.ts"
 import { countSleepers } from "../../../adapters/observe/sleepingCounts.ts"
 import { root } from "../../../scripts/run.ts"
+import { conditionsPage } from "../../../scripts/tables/conditions.ts"
 import { countFailure, FAST_RETRY_COUNT, stuckTimersOf, suspend } from "../../../src/process/timers/retries.ts"
 import type { Timer } from "../../../src/protocol/rules/claims.ts"
 import { recentWarnings } from "../../../src/services/inspection/problems.ts"
 
-it("each condition has an alert, and an entry in troubleshooting", () => {
+it("each condition has an alert, and a row in the table of conditions", () => {
   const read = (file: string): string => readFileSync(join(root, file), "utf8")
-  const [alerts, page] = [read("examples/observe/alerts.yml"), read("docs/troubleshooting.md")]
+  const [alerts, page] = [read("examples/observe/alerts.yml"), conditionsPage()]
   const isKnown = (name: string): boolean =>
     alerts.includes(`alert: Sworm${name}\n`) && page.includes(`| \`${name}\` |`)
   assert.deepStrictEqual(CONDITIONS.filter((name) => !isKnown(name)), [])
