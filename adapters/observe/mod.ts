@@ -39,6 +39,11 @@ export const metrics: Layer.Layer<never, never, Observed> = Layer.effectDiscard(
 /**
  * Creates spans for messages between processes of the same node. Messages to other nodes always have spans if their
  * sender has one. Provide it to the backend's layer; it adds a few microseconds per message.
+ *
+ * Without this layer, a local handler runs in the caller's span, because creating a span would take longer than the
+ * call. Calls made outside a span have no tracing overhead. If `ensure` finds a name unregistered or already taken, its
+ * span records that in `sworm.outcome`, and doesn't fail. `Web.layer` and `Remote.connect` create a span for each call
+ * if they have a tracer. Otherwise they only propagate the caller's trace context.
  */
 export const traceLocalCalls: Layer.Layer<never> = Layer.succeed(TracesLocalCalls)(true)
 
@@ -53,8 +58,13 @@ export const Shown: Context.Service<Shown, Shown> = Context.Service<Shown>("swor
 
 /**
  * Publishes this node's metrics, and serves the dashboard and these HTTP endpoints: `/live`, `/started` and `/ready`
- * for health checks, `/metrics` for Prometheus, and `/members`, `/sworms`, `/names`, `/why` and `/events` as JSON. The
- * manual also lists the endpoints that modify the cluster.
+ * for health checks, `/metrics` for Prometheus, and the admin API (docs/api/routes.md). The layer also detects the
+ * condition `CallsFail`.
+ *
+ * Each node keeps its own history for the dashboard. Charts, call counts and events are therefore marked as _partial_
+ * if a node has stopped in their period, or doesn't respond. Three deaths of nodes in ten minutes are reported as a
+ * crash loop, if one of those nodes had only joined since the first death. A node that was cut off and has returned
+ * doesn't count.
  *
  * @example
  * ```ts
