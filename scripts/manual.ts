@@ -9,33 +9,30 @@ const services = ["registry", "supervisor", "membership", "handoff", "layers"]
 /** The introductory pages, whose examples have type hovers. */
 export const mainPath: ReadonlyArray<string> = [...basics, ...services, "timers", "testing", "coming-from"]
 
-/** The section whose pages suffice to build and deploy a product. The sidebar numbers them. */
-export const COURSE = "Build and deploy in ten pages"
+type Sections = Readonly<Record<string, ReadonlyArray<string>>>
 
-/** The pages of each section, in the order of reading. */
-export const contents: Readonly<Record<string, ReadonlyArray<string>>> = {
-  [COURSE]: [...basics, "state", "sends", "testing", "backends", "deploy"],
-  "The four services": [...services, "coming-from"],
-  "More about processes": ["timers", "migrations", "recipes"],
-  "Durable data": ["collections", "projections", "workflows"],
-  "Backends": ["gossip", "postgres", "custom-backend"],
-  "Web": ["browsers", "logins", "frameworks", "rooms", "yjs", "devices"],
-  "Operate": ["upgrading", "security", "operate", "backups", "troubleshooting"],
-  "Reference": [
-    "guarantees",
-    "process-reference",
-    "cluster-reference",
-    "workflow-reference",
-    "web-reference",
-    "options",
-    "command",
-    "monitoring",
-    "performance"
-  ]
+/** The pages that concern every product. */
+export const core: Sections = {
+  "Get started": [...basics, "state", "timers", "testing"],
+  "The four services": services,
+  "Run a cluster": ["backends", "gossip", "postgres", "guarantees", "failures"],
+  "Deploy and operate": ["deploy", "upgrading", "migrations", "security", "operate", "backups", "troubleshooting"]
 }
 
-/** The sections that the sidebar shows expanded. */
-export const openSections: ReadonlyArray<string> = [COURSE, "The four services"]
+/** The further pages that each kind of product needs. */
+export const products: Sections = {
+  "Orders, payments and jobs": ["sends", "workflows"],
+  "Lists, search and reports": ["collections", "projections"],
+  "Web apps": ["browsers", "logins", "frameworks"],
+  "Chat, games and editors": ["rooms", "yjs"]
+}
+
+/** The pages of each section, in the order of reading. */
+export const contents: Sections = {
+  ...core,
+  ...products,
+  "More": ["recipes", "coming-from", "command", "monitoring", "performance", "custom-backend"]
+}
 
 export const textOf = (page: string): string => readFileSync(join(root, "docs", `${page}.md`), "utf8")
 

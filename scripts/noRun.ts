@@ -92,7 +92,9 @@ export const tryNoRun = async (
       case "framework":
         problems.set(
           snippet,
-          snippet.file.startsWith("docs/frameworks/") ? [] : ["only docs/frameworks.md is tested in frameworks"]
+          snippet.file.startsWith("examples/frameworks/README/")
+            ? []
+            : ["only examples/frameworks/README.md is tested in frameworks"]
         )
         break
       case "browser":

@@ -1,9 +1,10 @@
 // Generates pages of the site from other files: the changelog, the guide for contributors, the examples with their code,
 // and the first page of the API. They are written into folders that git ignores.
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { dirname, extname, join } from "node:path"
 import { join as joinPath, normalize } from "node:path/posix"
-import { type ApiModule, apiSections, routeOf } from "./apiModules.ts"
+import { anchorOf } from "./anchors.ts"
+import { type ApiModule, apiSections, apiTables, routeOf } from "./apiModules.ts"
 import { anchorsOf } from "./links.ts"
 import { root } from "./run.ts"
 
@@ -18,16 +19,33 @@ const exampleFolders = (): Array<string> =>
   readdirSync(join(root, "examples"), { withFileTypes: true }).filter((one) => one.isDirectory())
     .map(({ name }) => name).sort()
 
+/** The files of an example that its page shows, `main.ts` first. */
+const filesOf = (name: string): Array<string> =>
+  readdirSync(join(root, "examples", name)).filter((file) => /\.(ts|html)$|^compose\.yaml$/.test(file))
+    .sort((a, b) => Number(b === "main.ts") - Number(a === "main.ts") || a.localeCompare(b))
+
+/** The pages outside `docs` that the site copies, with their paths on the site. */
+const copies: ReadonlyMap<string, string> = new Map([
+  ["CHANGELOG.md", "/project/changelog"],
+  ["CONTRIBUTING.md", "/project/contributing"],
+  ["bench/README.md", "/project/bench"],
+  ["examples/README.md", "/project/examples/"]
+])
+
 /** The site's path of each file of the repository. */
 const routes = (): ReadonlyMap<string, string> =>
   new Map([
     ["README.md", "/"],
-    ["CHANGELOG.md", "/project/changelog"],
-    ["CHANGELOG-ARCHIVE.md", "/project/changelog-archive"],
-    ["CONTRIBUTING.md", "/project/contributing"],
-    ["bench/README.md", "/project/bench"],
-    ["examples/README.md", "/project/examples/"],
-    ...exampleFolders().map((name) => [`examples/${name}`, `/project/examples/${name}`] as const)
+    ["examples", "/project/examples/"],
+    ...copies,
+    ...exampleFolders().flatMap((name) => {
+      const route = `/project/examples/${name}`
+      return [
+        [`examples/${name}`, route],
+        [`examples/${name}/README.md`, route],
+        ...filesOf(name).map((file) => [`examples/${name}/${file}`, `${route}#${anchorOf(file)}`] as const)
+      ] as const
+    })
   ])
 
 const LINK = /\[([^\]]+)\]\((?!https?:|#)([^)#\s]+)(#[^)\s]*)?\)/g
@@ -44,19 +62,21 @@ export const asSitePage = (path: string, text: string, pages: ReadonlyMap<string
 export const withProjectLinks = (path: string, text: string): string => {
   const pages = routes()
   return text.replace(LINK, (link, words: string, target: string, anchor = "") => {
-    const route = pages.get(normalize(joinPath(dirname(path), target)))
+    const route = pages.get(normalize(joinPath(dirname(path), target)).replace(/\/$/, ""))
     return route === undefined ? link : `[${words}](${route}${anchor})`
   })
 }
 
-/** The code of an example, `main.ts` first. */
-const exampleOf = (name: string): string => {
-  const files = readdirSync(join(root, "examples", name)).filter((file) => /\.(ts|html)$/.test(file))
-    .sort((a, b) => Number(b === "main.ts") - Number(a === "main.ts") || a.localeCompare(b))
-  const blocks = files.map((file) =>
+/** The page of an example: its README, if it has one, and its code. */
+const exampleOf = (name: string, pages: ReadonlyMap<string, string>): string => {
+  const readme = `examples/${name}/README.md`
+  const introduction = existsSync(join(root, readme))
+    ? asSitePage(readme, read(readme), pages).trimEnd()
+    : `# Example: ${name}\n\nThe [list of examples](./) says how to run this one.`
+  const blocks = filesOf(name).map((file) =>
     `## ${file}\n\n\`\`\`\`${extname(file).slice(1)}\n${read(`examples/${name}/${file}`)}\`\`\`\``
   )
-  return [`# Example: ${name}`, "How to run it is said [with the others](./).", ...blocks].join("\n\n") + "\n"
+  return [introduction, ...blocks].join("\n\n") + "\n"
 }
 
 /** A row of the API's first page. The purpose is the first paragraph of prose on the page that typedoc has written. */
@@ -72,7 +92,9 @@ const apiIndex = (): string =>
     "# API",
     "Most programs need four pages: [`Process`](./sworm/namespaces/Process) to define a process, " +
     "[`Sworm`](./sworm/namespaces/Sworm) to implement and host it, [`SwormClient`](./sworm/namespaces/SwormClient) to " +
-    "register and call it, and [`Setup`](./setup) to start a node. [Options and limits](/options) has all defaults.",
+    "register and call it, and [`Setup`](./setup) to start a node.",
+    "## Tables",
+    Object.entries(apiTables).map(([name, title]) => `- [${title}](/api/${name})`).join("\n"),
     ...Object.entries(apiSections).map(([title, modules]) =>
       [`## ${title}\n`, "| module | for |", "| --- | --- |", ...modules.map(rowOf)].join("\n")
     )
@@ -87,16 +109,25 @@ const mendLinks = (page: string): string => {
   )
 }
 
+/** Finds code blocks, which stay as they are, and the addresses that docstrings write as `docs/state.md`. */
+const ADDRESS = /^(`{3,})[^]*?^\1|(?<![\w/`]|\]\()(`?)docs\/([\w/-]+)\.md(?:#([\w-]+))?\2/gm
+
+/** Turns the addresses in a page of the API into links, which are named after their page or their heading. */
+export const withGuideLinks = (page: string): string =>
+  page.replace(ADDRESS, (text, _fence, _quote, name?: string, anchor?: string) => {
+    if (name === undefined || !existsSync(join(root, "docs", `${name}.md`))) return text
+    const headings = [...read(`docs/${name}.md`).matchAll(/^#+ (.+)$/gm)].map(([, heading]) => heading!)
+    const title = headings.find((heading) => anchor === undefined || anchorOf(heading) === anchor)
+    return title === undefined ? text : `[${title}](/${name}${anchor === undefined ? "" : `#${anchor}`})`
+  })
+
 export const writePages = (): void => {
   rmSync(join(root, "docs/project"), { recursive: true, force: true })
   const pages = routes()
-  for (const [path, route] of pages) {
-    if (!path.endsWith(".md") || route === "/") continue
-    write(`${route.replace(/\/$/, "/index")}.md`, asSitePage(path, read(path), pages))
-  }
-  for (const name of exampleFolders()) write(`project/examples/${name}.md`, exampleOf(name))
+  for (const [path, route] of copies) write(`${route.replace(/\/$/, "/index")}.md`, asSitePage(path, read(path), pages))
+  for (const name of exampleFolders()) write(`project/examples/${name}.md`, exampleOf(name, pages))
   write("api/index.md", apiIndex())
   for (const path of readdirSync(join(root, "docs/api"), { recursive: true, encoding: "utf8" })) {
-    if (path.endsWith(".md")) write(`api/${path}`, mendLinks(read(`docs/api/${path}`)))
+    if (path.endsWith(".md")) write(`api/${path}`, withGuideLinks(mendLinks(read(`docs/api/${path}`))))
   }
 }

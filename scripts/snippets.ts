@@ -1,5 +1,5 @@
-// The examples in the docs are programs: each ```ts block of README.md, docs/**/*.md and the docstrings is type-checked
-// and run.
+// The examples in the docs are programs: each ```ts block of README.md, docs/**/*.md, examples/*/README.md and the
+// docstrings is type-checked and run.
 //
 //   ```ts                  run: it must end well within 30 seconds
 //   ```ts no-run layers    needs servers or other machines: its layers are built without a network
@@ -17,7 +17,7 @@ import { randomUUID } from "node:crypto"
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { dirname, join } from "node:path"
 import { FRAGMENT_FOLDER, programOf } from "./fragments.ts"
-import { pagesIn } from "./links.ts"
+import { exampleReadmes, pagesIn } from "./links.ts"
 import { type Outcome, root, run, runScript } from "./run.ts"
 import { currentRuntimeName, findRuntime } from "./runtimes.ts"
 
@@ -83,9 +83,9 @@ const exampleStore = (): Snippet => ({
   prints: undefined
 })
 
-/** The blocks of README.md, of all pages except generated ones, and of the docstrings. */
+/** The blocks of README.md, of all pages except generated ones, of the examples' READMEs, and of the docstrings. */
 export const findSnippets = (): Array<Snippet> => {
-  const pages = pagesIn("docs")
+  const pages = [...pagesIn("docs"), ...exampleReadmes()]
   const sources = ["mod.ts", ...filesIn("src", ".ts"), ...filesIn("adapters", ".ts")]
   return [
     ...["README.md", ...pages].flatMap((path) => snippetsOf(path, readFileSync(join(root, path), "utf8"))),

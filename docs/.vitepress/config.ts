@@ -1,11 +1,12 @@
 import { readFileSync } from "node:fs"
 import { type DefaultTheme, defineConfig, type Plugin } from "vitepress"
 import { anchorOf } from "../../scripts/anchors.ts"
-import { apiSections, routeOf } from "../../scripts/apiModules.ts"
+import { apiSections, apiTables, routeOf } from "../../scripts/apiModules.ts"
 import { writeLlmsText } from "../../scripts/llms.ts"
-import { contents, COURSE, openSections, titleOf } from "../../scripts/manual.ts"
+import { contents, core, titleOf } from "../../scripts/manual.ts"
 import { withProjectLinks } from "../../scripts/pages.ts"
 import { siteBase } from "../../scripts/siteBase.ts"
+import { writeSlashTwins } from "../../scripts/slashTwins.ts"
 import { enrichGuide } from "./guides.ts"
 import { releaseTypes, typeHovers } from "./hovers.ts"
 import { searchOptions } from "./search.ts"
@@ -19,12 +20,18 @@ const readJson = (path: string): unknown => JSON.parse(readFileSync(new URL(path
 
 const page = (text: string, link: string): Item => ({ text, link })
 
-/** For people who use Sworm, in the order of what they do. The sidebar omits the part of a title after a colon. */
+/** For people who use Sworm: the core, and then each kind of product. The sidebar omits the part of a title after a colon. */
 const using: Array<Item> = Object.entries(contents).map(([text, pages]) => ({
   text,
-  collapsed: !openSections.includes(text),
-  items: pages.map((name, at) => page(`${text === COURSE ? `${at + 1}. ` : ""}${titleOf(name).split(":")[0]}`, `/${name}`))
+  collapsed: !(text in core),
+  items: pages.map((name) => page(titleOf(name).split(":")[0]!, `/${name}`))
 }))
+
+const tables: Item = {
+  text: "Tables",
+  collapsed: false,
+  items: Object.entries(apiTables).map(([name, title]) => page(title, `/api/${name}`))
+}
 
 /** The API's modules, in the sections of the manual. */
 const api: Array<Item> = Object.entries(apiSections).map(([text, modules]) => ({
@@ -47,15 +54,14 @@ const working: Array<Item> = [
       page("Protocol of partitions", "/internals/partitions"),
       page("Protocol of storage", "/internals/storage"),
       page("Requests between nodes", "/internals/requests"),
+      page("Protocol of web clients", "/internals/web"),
       page("Stored formats", "/internals/formats"),
       page("Dumps of stored data", "/internals/dumps"),
-      page("Mechanisms and timings", "/internals/mechanisms"),
       page("Decisions", "/internals/decisions"),
       page("Reliances on internals", "/internals/reliances"),
       page("How Sworm is tested", "/internals/testing"),
       page("Generated programs", "/internals/programs"),
-      page("Benchmarks", "/project/bench"),
-      page("Further figures", "/internals/figures")
+      page("Benchmarks", "/project/bench")
     ]
   },
   toManual
@@ -94,16 +100,21 @@ export default defineConfig({
   },
   vite: { plugins: [withoutTreeShakingOfPages, { name: "release-types", buildEnd: releaseTypes }] },
   transformPageData: ({ frontmatter, relativePath }) => {
-    if (relativePath.startsWith("api/")) frontmatter["pageClass"] = "reference"
+    if (relativePath.startsWith("api/") && !(relativePath.slice(4, -3) in apiTables)) {
+      frontmatter["pageClass"] = "reference"
+    }
     if (/^(project|internals)\//.test(relativePath)) frontmatter["pageClass"] = "sources"
   },
-  buildEnd: ({ outDir, site }) => writeLlmsText(outDir, site.description),
+  buildEnd: ({ outDir, site }) => {
+    writeLlmsText(outDir, site.description)
+    writeSlashTwins(outDir, siteBase)
+  },
   themeConfig: {
     search: { provider: "local", options: searchOptions },
     nav: [
       { text: "Manual", link: "/install" },
       { text: "Guarantees", link: "/guarantees" },
-      { text: "Options", link: "/options" },
+      { text: "Options", link: "/api/options" },
       { text: "Examples", link: "/project/examples/" },
       { text: "API", link: "/api/" },
       {
@@ -124,7 +135,7 @@ export default defineConfig({
     // the first that fits: "/" fits all
     sidebar: {
       ...Object.fromEntries(workingPaths.map((path) => [path, working])),
-      "/api/": [page("Overview", "/api/"), ...api, toManual],
+      "/api/": [page("Overview", "/api/"), tables, ...api, toManual],
       "/": using
     }
   }

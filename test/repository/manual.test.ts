@@ -1,8 +1,9 @@
-// The manual stays short, its main path teaches one setup, and its code fits the page.
+// The manual has a complete table of contents, its main path teaches one setup, and its code fits the page.
 import { readdirSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 import { describe, expect, it } from "vitest"
-import { contents, COURSE, mainPath, textOf } from "../../scripts/manual.ts"
+import { exampleReadmes } from "../../scripts/links.ts"
+import { contents, core, mainPath, products, textOf } from "../../scripts/manual.ts"
 import { root } from "../../scripts/run.ts"
 import { findSnippets } from "../../scripts/snippets.ts"
 
@@ -21,16 +22,21 @@ describe("the manual", () => {
     expect(["index", ...Object.values(contents).flat()].sort()).toEqual(pages.toSorted())
   })
 
-  it("begins with the ten pages that the README lists", () => {
+  it("is listed in the README: first the core, and then the pages for each kind of product", () => {
     const [, documentation = ""] = readFileSync(join(root, "README.md"), "utf8").split("## Documentation")
-    const listed = [...documentation.matchAll(/^\| \[.*?\]\(docs\/(.+?)\.md\)/gm)].map(([, page]) => page)
-    expect([Object.keys(contents)[0], listed.length, listed]).toEqual([COURSE, 10, contents[COURSE]])
+    const listed = new Set([...documentation.matchAll(/\]\(docs\/([\w-]+)\.md/g)].map(([, page]) => page!))
+    const [first, then] = [Object.values(core).flat(), Object.values(products).flat()]
+    const known = [...listed].filter((page) => first.includes(page) || then.includes(page))
+    expect([known.slice(0, first.length).sort(), known.slice(first.length).sort()]).toEqual([first.sort(), then.sort()])
   })
 
-  it("has at most 80 columns in its code blocks", () => {
-    const blocks = pages.flatMap((page) =>
-      [...textOf(page).matchAll(/^( *)```.*?\n(.*?)^\1```/gms)].map(([, , code]) => [page, code!] as const)
-    )
+  it("has at most 80 columns in its code blocks, and in the listings of the examples", () => {
+    const blocksOf = (path: string, fence: RegExp) =>
+      [...readFileSync(join(root, path), "utf8").matchAll(fence)].map(([, , code]) => [path, code!] as const)
+    const blocks = [
+      ...pages.flatMap((page) => blocksOf(`docs/${page}.md`, /^( *)```.*?\n(.*?)^\1```/gms)),
+      ...exampleReadmes().flatMap((path) => blocksOf(path, /^( *)```(?!sh\n)\w.*?\n(.*?)^\1```/gms))
+    ]
     expect(blocks.length).toBeGreaterThan(100)
     expect(blocks.flatMap(([page, code]) => linesWith(TOO_WIDE, page, code))).toEqual([])
   })

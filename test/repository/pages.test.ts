@@ -4,10 +4,11 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, 
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { EtcdError } from "../../adapters/etcd/mod.ts"
-import { badLinks, badSiteLinks, readPages } from "../../scripts/links.ts"
-import { asSitePage, withProjectLinks } from "../../scripts/pages.ts"
+import { badLinks, badSiteLinks, isFile, readPages } from "../../scripts/links.ts"
+import { asSitePage, withGuideLinks, withProjectLinks } from "../../scripts/pages.ts"
 import { root } from "../../scripts/run.ts"
 import { baseOf } from "../../scripts/siteBase.ts"
+import { writeSlashTwins } from "../../scripts/slashTwins.ts"
 import * as SwormError from "../../src/SwormError.ts"
 
 const pages = readPages()
@@ -16,7 +17,7 @@ const page = (path: string): string => pages.get(path)!
 describe("the links of the pages", () => {
   it("lead to existing pages and headings", () => {
     assert.isAbove(pages.size, 30)
-    assert.deepStrictEqual(badLinks(pages, (path) => existsSync(join(root, path))), [])
+    assert.deepStrictEqual(badLinks(pages, isFile), [])
   })
 
   it("are reported if their page or heading is missing", () => {
@@ -39,6 +40,48 @@ describe("the links of the pages", () => {
   it("from docs to the changelog lead to the site's copy, and other links are unchanged", () => {
     const made = withProjectLinks("docs/a.md", "[a](../CHANGELOG.md#x) [b](./start.md) ![c](./scale/c.svg)")
     assert.strictEqual(made, "[a](/project/changelog#x) [b](./start.md) ![c](./scale/c.svg)")
+  })
+
+  it("from docs to an example, its README or one of its files lead to the example's page", () => {
+    const text = "[a](../examples/chat/) [b](../examples/chat/README.md#x) [c](../examples/chat/main.ts)"
+    assert.strictEqual(
+      withProjectLinks("docs/a.md", text),
+      "[a](/project/examples/chat) [b](/project/examples/chat#x) [c](/project/examples/chat#maints)"
+    )
+  })
+
+  it("to the API reference need a page that the build generates", () => {
+    const paths = ["options", "setup", "sworm/namespaces/Process", "nothing"].map((name) => `docs/api/${name}.md`)
+    assert.deepStrictEqual(paths.map(isFile), [true, true, true, false])
+  })
+
+  it("are made from the addresses in docstrings, except in code blocks", () => {
+    const code = "\n```ts\n// docs/operate.md\n```\n"
+    assert.strictEqual(
+      withGuideLinks(`See docs/operate.md#alerts. Or (\`docs/operate.md\`), or docs/nothing.md.${code}`),
+      `See [Alerts](/operate#alerts). Or ([Monitor and operate](/operate)), or docs/nothing.md.${code}`
+    )
+  })
+})
+
+describe("a page of the built site", () => {
+  it("has a twin for the address with or without the last slash, whose links lead to the same pages", (context) => {
+    const folder = mkdtempSync(join(tmpdir(), "sworm-site-"))
+    context.onTestFinished(() => rmSync(folder, { recursive: true }))
+    mkdirSync(join(folder, "api"))
+    const files = {
+      "index.html": "",
+      "404.html": "",
+      "start.html": '<a class="x" href="./api/#top"><a href="#here">',
+      "api/index.html": '<a href="./../start">'
+    }
+    for (const [path, text] of Object.entries(files)) writeFileSync(join(folder, path), text)
+    writeSlashTwins(folder, "/sworm/")
+    assert.deepStrictEqual(
+      ["start/index.html", "api.html"].map((path) => readFileSync(join(folder, path), "utf8")),
+      ['<a class="x" href="/sworm/api/#top"><a href="#here">', '<a href="/sworm/start">']
+    )
+    assert.deepStrictEqual(["index", "404"].filter((path) => existsSync(join(folder, path))), [])
   })
 })
 
@@ -110,11 +153,22 @@ describe("docs/troubleshooting.md", () => {
 
   it.each([
     ["A call fails", SwormError.CallError.fields.code.schema.literals],
-    ["Nodes don't find each other", SwormError.TransportError.fields.reason.literals],
-    ["A process doesn't move", SwormError.HandoffError.fields.reason.literals],
-    ["Etcd", EtcdError.fields.reason.literals]
+    ["Nodes don't find each other", SwormError.TransportError.fields.reason.literals]
   ])("%s: lists each reason, and no other", (section, reasons) => {
     assert.deepStrictEqual(firstCells(sections.get(section)!, /^\| `(reason|code)` /).sort(), [...reasons].sort())
+  })
+
+  it("leaves the reasons of a failed move to the API reference, which explains each", () => {
+    const [union = ""] = /^export type HandoffFailure =.*?\n\n/ms.exec(
+      readFileSync(join(root, "src/SwormError.ts"), "utf8")
+    )!
+    const explained = [...union.matchAll(/\*\/\s+\| "(\w+)"/g)].map(([, reason]) => reason!)
+    assert.sameMembers<string>(explained, [...SwormError.HandoffError.fields.reason.literals])
+  })
+
+  it.each(EtcdError.fields.reason.literals)("leaves etcd's %s to the error, which has advice", (reason) => {
+    const error = new EtcdError({ reason, operation: "read", endpoint: "etcd", detail: "", isUnknown: false })
+    assert.match(error.message, /Advice: (?!undefined)\w/)
   })
 
   it("lists each error", () => {

@@ -6,8 +6,10 @@ import { createServer, type Server } from "node:http"
 import type { AddressInfo } from "node:net"
 import { extname, join } from "node:path"
 import { afterAll, assert, beforeAll, it } from "vitest"
-import { contents, mainPath, textOf, titleOf } from "../../scripts/manual.ts"
+import { apiTables } from "../../scripts/apiModules.ts"
+import { contents, core, mainPath, products, textOf, titleOf } from "../../scripts/manual.ts"
 import { root, runScript } from "../../scripts/run.ts"
+import { addressOf, serveSite } from "../../scripts/serveSite.ts"
 import { Browser, chromium, type Page, withChromium } from "../support/browser.ts"
 import { needing, onNode } from "../support/needs.ts"
 
@@ -36,6 +38,10 @@ const wideCode = `[...document.querySelectorAll(".vp-doc pre")].filter((pre) => 
 }).map((pre) => pre.textContent.slice(0, 60))`
 
 const built = (page: string): string => readFileSync(join(SITE, `${page}.html`), "utf8")
+
+/** Whether a file only repeats a page for its other address (scripts/slashTwins.ts). */
+const isTwin = (path: string): boolean =>
+  path !== "404.html" && !existsSync(join(root, "docs", path.replace(/\.html$/, ".md")))
 
 /** Serves the files as a host of pages does: `/start` below `BASE` is `start.html`, and nothing exists elsewhere. */
 const serve = async (): Promise<Server> => {
@@ -76,7 +82,7 @@ needing(onNode).describe("the site", () => {
       assert.isTrue(existsSync(join(SITE, `${page}.html`)), page)
     }
     const isForWorkers = (page: string): boolean => built(page).includes(">Working on Sworm<")
-    const internals = ["internals/testing", "internals/mechanisms"]
+    const internals = ["internals/testing", "internals/web"]
     assert.deepStrictEqual([...internals, "start", "backends"].filter(isForWorkers), internals)
   })
 
@@ -85,6 +91,51 @@ needing(onNode).describe("the site", () => {
     const [sidebar = ""] = /<aside class="VPSidebar"[^]*?<\/aside>/.exec(built("start")) ?? []
     assert.deepStrictEqual(guides.filter((file) => !sidebar.includes(`href="${BASE}/${file.slice(0, -3)}"`)), [])
   })
+
+  it("has the core's pages first in the sidebar, and then the pages for each kind of product", () => {
+    const [sidebar = ""] = /<aside class="VPSidebar"[^]*?<\/aside>/.exec(built("start")) ?? []
+    const expected = [core, products].flatMap((sections) => Object.values(sections).flat())
+    const listed = [...sidebar.matchAll(/href="[^"]*\/([\w-]+)"/g)].map(([, page]) => page)
+    assert.deepStrictEqual(listed.slice(0, expected.length), expected)
+  })
+
+  it("has the generated tables under API, also as Markdown", () => {
+    for (const [name, title] of Object.entries(apiTables)) {
+      assert.include(built("api/setup"), `href="${BASE}/api/${name}"`)
+      assert.include(built(`api/${name}`), `<title>${title} `)
+      assert.include(readFileSync(join(SITE, `api/${name}.md`), "utf8"), `# ${title}\n`)
+    }
+  })
+
+  it("shows an example's README before its files", () => {
+    assert.match(built("project/examples/fleet"), /<table[^]*<h2 id="maints"/)
+  })
+
+  needing(withChromium).it("shows a page at an address that differs only by its last slash", async () => {
+    const preview = await serveSite(SITE, `${BASE}/`, 0)
+    const article = `document.querySelector(".vp-doc").innerText`
+    const pairs = [["api", "api/"], ["install/", "install"], ["project/examples", "project/examples/"], [
+      "start/#next-steps",
+      "start#next-steps"
+    ]]
+    try {
+      // a plain static host, and the server of `npm run docs:serve`
+      for (const host of [urlOf("/"), addressOf(preview)]) {
+        for (const [typed, own] of pairs) {
+          const expected = await browser!.open(host + own, {})
+          await expected.until(isAlive)
+          const text = await expected.evaluate<string>(article)
+          assert.isAbove(text.length, 500)
+          const page = await browser!.open(host + typed, {})
+          await page.until(`${isAlive} && location.href === "${host + own}"`)
+          assert.strictEqual(await page.evaluate<string>(article), text, typed)
+          assert.deepStrictEqual(page.errors, [])
+        }
+      }
+    } finally {
+      await preview.close()
+    }
+  }, LOOK_MS)
 
   it("has llms.txt, which leads to each page of the manual as Markdown", () => {
     const text = readFileSync(join(SITE, "llms.txt"), "utf8")
@@ -187,7 +238,7 @@ needing(onNode).describe("the site", () => {
 
   needing(withChromium).it("fits a wide screen and a phone, light and dark, without an error", async () => {
     const paths = readdirSync(SITE, { recursive: true, encoding: "utf8" }).map((path) => path.replaceAll("\\", "/"))
-      .filter((path) => path.endsWith(".html"))
+      .filter((path) => path.endsWith(".html") && !isTwin(path))
       .map((path) => `/${path.replace(/(index)?\.html$/, "")}`)
     assert.isAbove(paths.length, 50)
     // the reference is made by one template: some of its pages stand for all
@@ -213,6 +264,7 @@ needing(onNode).describe("the site", () => {
   needing(withChromium).it("has no code in the manual or the API that scrolls sideways at 1366 pixels", async () => {
     const api = readdirSync(join(SITE, "api"), { recursive: true, encoding: "utf8" })
       .filter((path) => path.endsWith(".html")).map((path) => `api/${path.replaceAll("\\", "/").slice(0, -5)}`)
+      .filter((name) => !isTwin(`${name}.html`))
     const withCode = ["index", ...manual, ...api].filter((name) => built(name).includes("<pre"))
     assert.isAbove(withCode.length, 60)
     const page = await open("/", { width: 1366 })
@@ -252,6 +304,15 @@ needing(onNode).describe("the site", () => {
       block.split('class="line"').length - 1
     )
     assert.deepStrictEqual(lineCounts, [1, 1, 1])
+  })
+
+  it('has a copy button for each line under "Import mod.ts"', () => {
+    const [, section = ""] = built("install").split('<h2 id="import-modts"')
+    const copied = section.split('class="copy"').slice(1, 4)
+      .map((part) => /<code>([^]*?)<\/code>/.exec(part)![1]!.replace(/<[^>]*>/g, ""))
+    assert.deepStrictEqual(copied.map((code) => code.split("\n").map((line) => line.split(" ")[0])), [["deno"], [
+      "bun"
+    ], ["npm"]])
   })
 
   const resultsFor = async (words: string): Promise<ReadonlyArray<string>> => {
@@ -307,8 +368,8 @@ needing(onNode).describe("the site", () => {
     ["deactivate", "/state"],
     ["sharding", "/handoff"],
     ["rebalance", "/handoff"],
-    ["How do I accept a WebSocket from a device?", "/devices"],
-    ["accept sockets of devices", "/devices"]
+    ["How do I accept a WebSocket from a device?", "/project/examples/fleet"],
+    ["accept sockets of devices", "/project/examples/fleet"]
   ] as const
   for (const [term, path] of terms) {
     needing(withChromium).it(`finds ${path} first for "${term}"`, async () => {
@@ -317,11 +378,17 @@ needing(onNode).describe("the site", () => {
     }, LOOK_MS)
   }
 
+  for (const words of ["scale down", "scale in", "remove a node"]) {
+    needing(withChromium).it(`finds the section on scaling down first for "${words}"`, async () => {
+      assert.strictEqual((await resultsFor(words))[0], "/operate#scale-down-or-scale-in-remove-a-node")
+    }, LOOK_MS)
+  }
+
   const errors = [
     ["Why does my call fail with OutcomeUnknown after a deploy?", "/troubleshooting#a-call-fails"],
     ["I get a Timeout when I register a timer", "/troubleshooting#a-call-fails"],
     ["register throws NameTaken", "/troubleshooting#a-registration-fails"],
-    ["What does the alert QuorumLost mean?", "/troubleshooting#conditions"],
+    ["What does the alert QuorumLost mean?", "/api/conditions#conditions"],
     ["how to handle StaleToken in a handler", "/api/sworm/namespaces/SwormError#staletoken"]
   ] as const
   for (const [question, section] of errors) {
@@ -332,7 +399,7 @@ needing(onNode).describe("the site", () => {
 
   const searches = [
     ["send without waiting", "/calls#cast"],
-    ["what a crash loses", "/cluster-reference#data-loss"],
+    ["what a crash loses", "/failures#what-a-crash-loses"],
     ["which backend", "/backends#which-backend"],
     ["production", "/deploy#production"],
     ["client only", "/processes#a-client-only-node"],
@@ -346,7 +413,13 @@ needing(onNode).describe("the site", () => {
     ["cron", "/timers#cron-jobs"],
     ["web server", "/frameworks#call-processes-from-a-web-server"]
   ] as const
-  for (const [words, path] of searches) {
+  /** Phrases that only the docstring of a function, an option or a module has. */
+  const docstrings = [
+    ["reported as a crash loop", "/api/observe#layer"],
+    ["no tracing overhead", "/api/observe#tracelocalcalls"],
+    ["reconnect to seeds and dead nodes", "/api/options"]
+  ] as const
+  for (const [words, path] of [...searches, ...docstrings]) {
     needing(withChromium).it(`has the right page among the first five results for "${words}"`, async () => {
       const results = await resultsFor(words)
       assert.isTrue(results.some((one) => one.startsWith(path)), results.join(" "))
