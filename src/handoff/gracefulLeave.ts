@@ -48,6 +48,7 @@ const MOVES_OVERTIME_MS = 3000
 
 /** How long a leaving node waits for the requests that another member may have sent before it knew of the leave. */
 const LAST_REQUESTS_WAIT_MS = 250
+const POLL_MS = 10
 
 /**
  * True if another member is in its initial sync, or has synced within `joinGrace`. This node may not know yet which
@@ -273,12 +274,19 @@ export const makeLeave = (
   core: Core,
   handOffAll: HandOffAll,
   withinBudget: WithinLeaveBudget,
-  kinds: Kinds
+  kinds: Kinds,
+  isRegistering: () => boolean
 ): Effect.Effect<void> => {
   const { members, requests, sections } = core.parts
   /** A response shows that the member knows of the leave, and that its earlier requests to this node have arrived. */
   const awaitResponse = ({ id }: MemberRecord) =>
     Effect.ignore(requests.ask(id, Method.contact, undefined, LAST_REQUESTS_WAIT_MS))
+  /** A caller that gets no response from its registrar may never learn whether the process is its own. */
+  const awaitRegistrations = Effect.suspend(() =>
+    isRegistering()
+      ? Effect.timeoutOption(Effect.repeat(Effect.sleep(POLL_MS), { while: isRegistering }), LAST_REQUESTS_WAIT_MS)
+      : Effect.void
+  )
   const awaitLastWrites = () => Effect.ignore(sections.stored(sections.replica.version(sections.replica.own), "leave"))
   let isLeaving = false
   return Effect.gen(function* () {
@@ -288,6 +296,7 @@ export const makeLeave = (
     // The handoff limits its own steps. A limit around it would end with the moves, and leave no time for the last
     // commits.
     yield* Effect.all([handOffAll(), ...stayingMembers(members).map(awaitResponse)], { concurrency: "unbounded" })
+    yield* awaitRegistrations
     yield* withinBudget(
       () => "other nodes to take the snapshots and the last writes of this node",
       () => Effect.andThen(Effect.forEach(kinds.all, ({ exit }) => exit.passOn), awaitLastWrites)

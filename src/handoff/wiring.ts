@@ -25,7 +25,17 @@ export interface HandoffParts {
   readonly leave: Effect.Effect<void>
 }
 
-export const makeHandoff = (core: Core, kinds: Kinds, replicaDuties: () => ReadonlyArray<Duty>): HandoffParts => {
+/** What a drain and a leave ask of the other modules. */
+export interface HandoffQuestions {
+  readonly replicaDuties: () => ReadonlyArray<Duty>
+  readonly isRegistering: () => boolean
+}
+
+export const makeHandoff = (
+  core: Core,
+  kinds: Kinds,
+  { isRegistering, replicaDuties }: HandoffQuestions
+): HandoffParts => {
   const { authority } = core.parts
   const backend = authority === undefined ? moveOnGossip(core) : moveOnStrictBackend(core, authority, kinds)
   const mover = new Mover(core, backend, kinds.exits)
@@ -42,6 +52,6 @@ export const makeHandoff = (core: Core, kinds: Kinds, replicaDuties: () => Reado
     rebalancer,
     draining: new Drainer(core, mover, replicaDuties),
     awaitCastsAsLastHost: (sworm) => awaitCastsAsLastHost(core, withinBudget, sworm),
-    leave: makeLeave(core, rebalancer.handOffAll, withinBudget, kinds)
+    leave: makeLeave(core, rebalancer.handOffAll, withinBudget, kinds, isRegistering)
   }
 }
