@@ -49,7 +49,10 @@ export class LostContact {
   #onArrival(section: SectionId): void {
     const series = this.#series
     if (series === undefined) return
-    if (!series.dead.delete(section)) series.newcomers.add(section)
+    // A restarted member takes the place of its earlier boot.
+    const earlier = series.dead.values().find((dead) => nodeOf(dead) === nodeOf(section))
+    if (earlier === undefined) series.newcomers.add(section)
+    else series.dead.delete(earlier)
     series.hasEndedAdoptions &&= this.#areMostDead(series)
   }
 

@@ -135,6 +135,17 @@ describe("the adoptions of a node", { timeout: TIMEOUT_MS }, () => {
     })
   })
 
+  it("end in a partition that closely follows the restart of a member", () => {
+    const { closed, plug, program } = makeGateways()
+    return TestCluster.run(program, options, function* (cluster) {
+      yield* plug(cluster, "a")
+      yield* Effect.andThen(cluster.kill("c"), cluster.advance("3 seconds"))
+      yield* cluster.add("c")
+      yield* cluster.partition(["a"], ["b", "c"])
+      yield* cluster.eventually(Effect.sync(() => expect(closed).toEqual(["a"])))
+    })
+  })
+
   it("outlast a crash loop of nodes with new ids and addresses", () => {
     const { closed, plugAll, program } = makeGateways()
     return TestCluster.run(program, { ...options, nodes: [..."ab"] }, function* (cluster) {
