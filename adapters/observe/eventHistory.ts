@@ -24,7 +24,7 @@ const cachedDescription = (node: string, event: LoggedEvent): HistoryEventGroup 
 }
 
 /** An event, and the node that has logged it. */
-interface Report {
+interface ReportedEvent {
   readonly node: string
   readonly event: LoggedEvent
 }
@@ -33,13 +33,13 @@ interface Report {
  * Keeps one report of each occurrence of the same event. A node reports each occurrence only once, so a report
  * duplicates the closest occurrence that only other nodes have reported. The most complete log is read first.
  */
-const distinctOccurrences = (reports: ReadonlyArray<Report>): ReadonlyArray<Report> => {
-  const occurrences: Array<Report> = []
+const distinctOccurrences = (reports: ReadonlyArray<ReportedEvent>): ReadonlyArray<ReportedEvent> => {
+  const occurrences: Array<ReportedEvent> = []
   const logs = [...Map.groupBy(reports, ({ node }) => node).values()].sort((a, b) => b.length - a.length)
   for (const log of logs) {
     const unmatched = new Set(occurrences)
     for (const report of log) {
-      const distanceOf = ({ event }: Report): number => Math.abs(event.atMs - report.event.atMs)
+      const distanceOf = ({ event }: ReportedEvent): number => Math.abs(event.atMs - report.event.atMs)
       const [closest] = [...unmatched].filter((other) => distanceOf(other) < DUPLICATE_WINDOW_MS)
         .sort((a, b) => distanceOf(a) - distanceOf(b))
       if (closest === undefined) occurrences.push(report)
@@ -50,7 +50,9 @@ const distinctOccurrences = (reports: ReadonlyArray<Report>): ReadonlyArray<Repo
 }
 
 /** Returns the events of all nodes, without the duplicate reports of events about members. */
-export const distinctReports = (nodes: ReadonlyArray<Pick<NodeRecord, "events" | "node">>): ReadonlyArray<Report> => {
+export const distinctReports = (
+  nodes: ReadonlyArray<Pick<NodeRecord, "events" | "node">>
+): ReadonlyArray<ReportedEvent> => {
   const reports = nodes.flatMap(({ events, node }) => events.map((event) => ({ node, event })))
   const memberReports = Map.groupBy(
     reports.filter(({ event }) => event.sworm === ""),

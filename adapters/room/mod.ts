@@ -8,17 +8,23 @@
  * - A signal is not stored, and reaches a client at most once.
  * - Presence is not stored, and a client can't forge the fields that come from its connection's data.
  *
- * | Situation | What happens |
- * | --- | --- |
- * | The room moves, crashes or fails over. | Sockets on other nodes stay open, and no event is lost. After a second without the room, a store reports `"reconnecting"`. |
- * | The room pauses after too many crashes. | Its clients stay, and new clients wait. Only a client whose own `join` crashes the room ends with `Crashed`. |
- * | The user closes or reloads the page. | `close` runs with `"Left"`, or with `"Lost"` if the page's last message doesn't arrive. A reloaded page has a new connection. |
- * | The client's network vanishes. | `close` runs with `"Lost"` when `grace` has passed since the server noticed. A client that returns later gets a new connection and a snapshot. |
- * | The alias by which a client has joined is removed, or given to another room. | The client stops getting the room's events after about a second, or later if the new room doesn't respond. It joins the alias's new room, or ends with `NotRegistered`. In the old room, `close` runs with `"Lost"`. |
- * | A client reads too slowly. | The client delays nobody, and resumes with a snapshot. |
- * | All nodes die, and no client returns. | Once a node runs again, the room closes the connections within five minutes plus `grace`. |
- * | A backup is restored. | Clients that have seen the lost events get a snapshot. |
- * | An operator runs `sworm state set`. | The room emits no event. Connected clients keep the old state until they reload or get another snapshot. |
+ * - **The room moves, crashes or fails over.** Sockets on other nodes stay open, and no event is lost. After a second
+ *   without the room, a store reports `"reconnecting"`.
+ * - **The room pauses after too many crashes.** Its clients stay, and new clients wait. Only a client whose own `join`
+ *   crashes the room ends with `Crashed`.
+ * - **The user closes or reloads the page.** `close` runs with `"Left"`, or with `"Lost"` if the page's last message
+ *   doesn't arrive. A reloaded page has a new connection.
+ * - **The client's network vanishes.** `close` runs with `"Lost"` when `grace` has passed since the server noticed. A
+ *   client that returns later gets a new connection and a snapshot.
+ * - **The alias by which a client has joined is removed, or given to another room.** The client stops getting the
+ *   room's events after about a second, or later if the new room doesn't respond. It joins the alias's new room, or
+ *   ends with `NotRegistered`. In the old room, `close` runs with `"Lost"`.
+ * - **A client reads too slowly.** The client delays nobody, and resumes with a snapshot.
+ * - **All nodes die, and no client returns.** Once a node runs again, the room closes the connections within five
+ *   minutes plus `grace`.
+ * - **A backup is restored.** Clients that have seen the lost events get a snapshot.
+ * - **An operator runs `sworm state set`.** The room emits no event. Connected clients keep the old state until they
+ *   reload or get another snapshot.
  *
  * @module room
  */

@@ -17,9 +17,10 @@
  * | `Setup.start` | the node and your layers | 0 | Sworm does nothing. |
  * | `Setup.start` and `signals: true`, or `Setup.runMain` | the node and your layers | 0 | The node closes, and you have to exit. |
  * | `Setup.start` and `signals: false` | nothing | that of a kill | Sworm does nothing. |
- * | `Effect.runPromise`, `Effect.runFork` or a `ManagedRuntime` | only the node, while your layers stay open | 128 plus the signal's number | Sworm does nothing. |
+ * | `Effect.runPromise`, `Effect.runFork` or a `ManagedRuntime` | the node only | 128 + the signal | Sworm does nothing. |
  *
- * The last row applies to the layers of `Setup`, and to every node on `WebSocketTransport.layer`. Effect's own
+ * In the last row, your layers stay open, and the exit code is 128 plus the signal's number.
+ * That row applies to the layers of `Setup`, and to every node on `WebSocketTransport.layer`. Effect's own
  * `runMain` has listeners for SIGTERM and SIGINT, which close all layers, and exits with code 130.
  *
  * @example

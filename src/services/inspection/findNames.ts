@@ -17,7 +17,7 @@ export interface FindQuery {
   readonly after?: MatchPosition | undefined
 }
 
-export interface FoundName {
+export interface MatchedName {
   readonly sworm: string
   readonly name: string
   /** Missing while the process waits for a node to run it. */
@@ -26,7 +26,7 @@ export interface FoundName {
 }
 
 export interface FoundNames {
-  readonly names: ReadonlyArray<FoundName>
+  readonly names: ReadonlyArray<MatchedName>
   /** The number of matching names, capped at `MAX_COUNTED`. */
   readonly matches: number
   /** Whether the search has stopped before examining all names. An exact match is found in any case. */

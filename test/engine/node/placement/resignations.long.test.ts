@@ -28,7 +28,7 @@ const Live = Layer.provide(
 
 type Cluster = TestCluster.Cluster<Reports>
 
-const run = <E>(nodes: string, body: (cluster: Cluster) => Generator<Effect.Effect<unknown, E, never>, void, never>) =>
+const run = (nodes: string, body: (cluster: Cluster) => Generator<Effect.Effect<unknown, unknown>, void, never>) =>
   TestCluster.run(
     (node) => node === "w" ? Reports.layerClient : Live,
     { database: false, nodes: [] },
