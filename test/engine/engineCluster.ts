@@ -17,6 +17,7 @@ import * as Gossip from "@sworm/sworm/gossip"
 import { Simulation } from "@sworm/sworm/testing"
 import type { StoreOptions } from "../../src/membership/strict/options.ts"
 import { ColdStorageThreshold } from "../../src/node/directory/coldStorageManager.ts"
+import { nodeInternalsOf } from "../../src/services/inspection/nodeInternals.ts"
 import { ProgramMemory, type ReadMemory } from "../../src/util/pacing/memory.ts"
 import * as VirtualNetwork from "../../src/VirtualNetwork.ts"
 import type { App, ThingsClient } from "./support.ts"
@@ -183,6 +184,12 @@ export class EngineCluster<Self, Client = ThingsClient> {
   /** Each node that runs thinks each alive and synced, and knows that it hosts the app. */
   together(withinMs?: number): Promise<number> {
     return this.until("they are one cluster", () => this.isTogether(), withinMs)
+  }
+
+  /** Waits until all hosts vote, so that the majority survives the crash of any one. */
+  awaitVotes(): Promise<number> {
+    const awaitsHosts = Membership.Membership.useSync((membership) => nodeInternalsOf(membership)!.awaitsHosts())
+    return this.until("all hosts vote", () => this.world.running.every(({ id }) => !this.look(id, awaitsHosts, true)))
   }
 
   isTogether(ids: ReadonlyArray<string> = this.world.running.map(({ id }) => id)): boolean {

@@ -41,6 +41,7 @@ describe("a message with an idempotency key that is retried until it succeeds", 
     const pick = <A>(all: ReadonlyArray<A>): A => all[Math.floor(random() * all.length)]!
     const cluster = new EngineCluster<Accounts, Client>(app, { seed, weather: { delay: { minMs: 1, maxMs: 5 } } })
     await cluster.form(...IDS)
+    await cluster.awaitVotes()
     await cluster.get("a", (accounts) => accounts.register("ada@a", Account, {}))
     const up = () => cluster.world.ready.map(({ id }) => id)
     const answers = new Map<number, Set<number>>()
