@@ -45,6 +45,9 @@ export interface ElectionsParts extends Pick<ElectorateParts, "notEnded" | "nowM
 /** A vote of this node is `"kept"` if no other member can take it, and is `"passing"` until the other voters know its end. */
 export type OwnVote = "none" | "passing" | "kept"
 
+/** The sworms of a roll call, each with the version of this node's list, which isn't sent. */
+type AskedSworms = ReadonlyArray<RollCall["sworms"][number] & { readonly version: number }>
+
 /** The progress of this node's attempts for one sworm. */
 interface Campaign {
   /** Since when a change has been needed without any progress. Each new version or ballot is progress. */
@@ -144,8 +147,8 @@ export class Elections {
 
   // ---- roll calls
 
-  ask(sworms: ReadonlyArray<string>): RollCall["sworms"] {
-    return sworms.map((sworm) => ({ sworm, stamp: stampOf(this.of(sworm).list) }))
+  ask(sworms: ReadonlyArray<string>): AskedSworms {
+    return sworms.map((sworm) => ({ sworm, stamp: stampOf(this.of(sworm).list), version: this.of(sworm).list.version }))
   }
 
   respond(sworms: RollCall["sworms"]): RollCallReply["sworms"] {
@@ -156,13 +159,13 @@ export class Elections {
     })
   }
 
-  onResponse(asked: RollCall["sworms"], { responder, sworms }: RollCallReply, sentMs: number): void {
-    for (const [at, { stamp: askedStamp, sworm }] of asked.entries()) {
+  onResponse(asked: AskedSworms, { responder, sworms }: RollCallReply, sentMs: number): void {
+    for (const [at, { stamp: askedStamp, sworm, version: askedVersion }] of asked.entries()) {
       if (sworms[at] === undefined) return
       const [electorate, { report, standing }] = [this.of(sworm), sworms[at]]
       if (report !== undefined) electorate.merge(report)
       const stamp = report === undefined ? askedStamp : stampOf(report.list)
-      electorate.recordAttendance(responder, { sentMs, standing, askedStamp, stamp })
+      electorate.recordAttendance(responder, { sentMs, standing, askedVersion, stamp })
       if (report !== undefined && compareVersions(report.list, electorate.list) < 0) this.#tell(sworm, [responder])
       this.review(sworm)
     }
@@ -231,21 +234,19 @@ export class Elections {
   }
 
   /**
-   * Returns the members whose seats would change on a standing that is older than the list. Another proposer may have
-   * chosen that list on a newer standing, and the two would undo each other's changes.
+   * Returns the members whose seats would change on a standing that is older than another proposer's list. That
+   * list may rest on a newer standing, and the two proposers would undo each other's changes.
    */
   #outdatedStandings(sworm: string): VoterSet {
     const electorate = this.of(sworm)
     const { list } = electorate
     if (list.proposal !== undefined) return []
-    const [stamp, wanted] = [stampOf(list), this.#wantedSeats(sworm)]
+    const wanted = this.#wantedSeats(sworm)
     const changes = (member: SectionId): boolean =>
       (["voters", "witnesses", "hosts"] as const).some((part) =>
         wanted[part].includes(member) !== list[part].includes(member)
       )
-    return this.#living().filter((member) =>
-      changes(member) && (electorate.attendanceOf(member)?.askedStamp ?? stamp) !== stamp
-    )
+    return this.#living().filter((member) => changes(member) && electorate.isOutdated(member))
   }
 
   /** A founder first hears from all members, so that even the first list has its witnesses. */

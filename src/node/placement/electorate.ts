@@ -42,8 +42,8 @@ export interface ElectorateParts {
 export interface Attendance {
   readonly sentMs: number
   readonly standing: Standing
-  /** The `stampOf` the list that this node had when it asked. */
-  readonly askedStamp: number
+  /** The version of the list that this node had when it asked. */
+  readonly askedVersion: number
   /** The `stampOf` the list that the member had. */
   readonly stamp: number
 }
@@ -59,6 +59,8 @@ export const seatedIn = ({ hosts, voters }: Seats): VoterSet => [...new Set([...
 export class Electorate {
   readonly #parts: ElectorateParts
   #list: VoterList = NO_VOTERS
+  /** The latest version that another node has chosen. */
+  #learnedVersion = 0
   #former: ReadonlyArray<FormerSeats> = []
   /** The members with a seat that other nodes have reported as expired. */
   #expired: ReadonlySet<SectionId> = new Set()
@@ -108,6 +110,7 @@ export class Electorate {
     const before = this.#list
     this.advance(list)
     if (compareVersions(this.#list, before) !== 0) {
+      this.#learnedVersion = this.#list.version
       this.#former = former.map(({ forMs, ...seats }) => ({ seats, untilMs: this.#parts.nowMs() + forMs }))
     }
     this.#expired = new Set(seatedIn(this.#list).filter((one) => this.#expired.has(one) || expired.includes(one)))
@@ -139,6 +142,11 @@ export class Electorate {
   attendanceOf(member: SectionId): Attendance | undefined {
     const attendance = this.#attendance.get(member)
     return attendance !== undefined && attendance.sentMs >= this.#cutoffMs ? attendance : undefined
+  }
+
+  /** Whether another node has chosen a list since this node asked for a member's latest response. */
+  isOutdated(member: SectionId): boolean {
+    return (this.attendanceOf(member)?.askedVersion ?? Infinity) < this.#learnedVersion
   }
 
   dropOldAttendance(): void {

@@ -87,7 +87,12 @@ const hostOf = ({ callers = "", hosts = "", offers = "", self = "a", silent = ""
     const stamp = stampOf(electorate.list)
     for (const id of hosts + callers) {
       const standing = { ...standingOf(id, hosts.includes(id)), isResigning: statuses[id] === "leaving" }
-      electorate.recordAttendance(`1/${id}`, { sentMs: state.nowMs, standing, askedStamp: stamp, stamp })
+      electorate.recordAttendance(`1/${id}`, {
+        sentMs: state.nowMs,
+        standing,
+        askedVersion: electorate.list.version,
+        stamp
+      })
     }
     elections.review(SHOP.id)
   }

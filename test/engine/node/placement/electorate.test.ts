@@ -19,7 +19,7 @@ const electorateOf = (voters: string, statuses: Statuses, { isHost = true } = {}
   })
   electorate.advance({ version: 1, ...seatsOf(voters) })
   const hear = (id: string, sentMs: number): void =>
-    electorate.recordAttendance(`1/${id}`, { sentMs, standing: standingOf(id, true), askedStamp: 0, stamp: 0 })
+    electorate.recordAttendance(`1/${id}`, { sentMs, standing: standingOf(id, true), askedVersion: 0, stamp: 0 })
   const holdsAt = (nowMs: number): boolean => {
     clock.nowMs = nowMs
     return electorate.holds()
