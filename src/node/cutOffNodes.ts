@@ -117,7 +117,8 @@ export class CutOffNodes {
 
   /** A node that has lost only its store has no lease, but may still connect to this node. */
   #fateOfNonMember(section: SectionId): Fate {
-    if (this.#parts.members.wasConnected?.(section) === true) this.#learn(section, "cut off")
+    const { authority, connectedBootOf } = this.#parts
+    if (authority !== undefined && connectedBootOf(nodeOf(section)) === bootOf(section)) this.#learn(section, "cut off")
     return this.#learnedFates.get(section) ?? "unknown"
   }
 
