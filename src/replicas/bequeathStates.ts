@@ -21,6 +21,8 @@ export interface PendingBequest {
   /** Whether this node may have the only copy. It then waits for a silent host. */
   readonly isOnlyCopy: () => boolean
   readonly onAccepted: () => void
+  /** Called if there are other hosts, and each of them has refused the state. */
+  readonly onRefused: () => void
 }
 
 /**
@@ -36,7 +38,8 @@ export const bequeathStates = Effect.fnUntraced(function* (
   /** Returns whether a silent host might still accept the state. */
   const offer = Effect.fnUntraced(function* (state: PendingBequest, silentHosts: Set<SectionId>) {
     let hasSilentHost = false
-    for (const host of possibleHeirs(core, state.bequest)) {
+    const heirs = possibleHeirs(core, state.bequest)
+    for (const host of heirs) {
       if (!state.isNeeded()) return false
       const reply = silentHosts.has(host) || !isReachable(core, host)
         ? undefined
@@ -50,6 +53,7 @@ export const bequeathStates = Effect.fnUntraced(function* (
         hasSilentHost = true
       }
     }
+    if (heirs.length > 0 && !hasSilentHost) state.onRefused()
     return hasSilentHost
   })
   for (let pending = [...states].reverse();;) {

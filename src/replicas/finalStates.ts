@@ -207,7 +207,9 @@ export class FinalStates implements FinalStateKeeper {
         bequest: { sworm: ref.sworm, name: ref.name, snapshot, registrations, source, backup, why, wasFetched },
         isNeeded,
         isOnlyCopy: () => backup !== "complete" && !state.wasFetched,
-        onAccepted: () => void (state.isBequeathed = true)
+        onAccepted: () => void (state.isBequeathed = true),
+        // A host without room for the state can't start the process either, even if it has fetched the state.
+        onRefused: () => void (state.wasFetched = false)
       })
     }
     return pending.length === 0 ? undefined : bequeathStates(this.#core, this.#sender, pending)

@@ -96,9 +96,9 @@ describe("a node that leaves while no other has room", () => {
     const memory =
       (id: string) => () => [{ of: "heap", usedBytes: isFull && id !== "a" ? 9e8 : 0, limitBytes: 1e9 } as const]
     const books = await new AccountCluster({ ...options, cluster: { memory } }).open(type, ids)
-    const leave = async (): Promise<ReadonlyArray<string>> => {
+    const leave = async (afterMs = 3000): Promise<ReadonlyArray<string>> => {
       isFull = true
-      await books.cluster.pass(3000)
+      await books.cluster.pass(afterMs)
       await books.cluster.leave("a")
       return books.told("StateLost")
     }
@@ -110,6 +110,14 @@ describe("a node that leaves while no other has room", () => {
     async (type, count) => {
       const { leave } = await opened({ durable: type === Account }, type, ["a", "b"])
       assert.lengthOf(await leave(), count)
+    }
+  )
+
+  it.each([3250, 3500, 3750])(
+    "reports a state that the full node may have fetched in vain (after %i ms)",
+    async (ms) => {
+      const { leave } = await opened({ durable: false }, Plain, ["a", "b"])
+      assert.lengthOf(await leave(ms), 1)
     }
   )
 })
