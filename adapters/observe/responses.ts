@@ -38,7 +38,7 @@ export interface FindResponse {
   readonly names: ReadonlyArray<{
     readonly sworm: string
     readonly name: string
-    /** It is absent while the process waits for a node to run it. */
+    /** The node that runs the process. The field is absent while the process waits for one. */
     readonly node?: string | undefined
     readonly type?: string | undefined
   }>

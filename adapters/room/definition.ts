@@ -63,7 +63,7 @@ export interface Room<Join extends Rpc.Any, Data, Event, Presence, OwnerServices
    * Returns the connection from which the current message came. The message needs the middleware `Room.Member` or
    * `Room.Connected`. If the room has an `owner`, the message also needs the middleware of `join`.
    *
-   * It succeeds only while the connection is open.
+   * The effect succeeds only while the connection is open.
    */
   readonly caller: (
     self: RoomOwner

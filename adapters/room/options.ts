@@ -20,7 +20,7 @@ export interface RoomSchemas<
    * Declares how clients join. Its payload goes to `connect`, its middleware and error can reject a client, and its
    * `success` is the schema of the snapshot. Its tag is not used.
    *
-   * Its middleware also runs when a client sets its presence or leaves, and sees the room's internal messages, so check
+   * That middleware also runs when a client sets its presence or leaves, and sees the room's internal messages, so check
    * the payload of `join` in `connect`. If `allow` or that middleware rejects a client at a recheck, the client gets no
    * more events, and its connection closes after `grace` unless the client resumes with a valid login.
    */

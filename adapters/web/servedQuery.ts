@@ -42,7 +42,7 @@ export interface QueryOptions extends Pick<ServedOptions, "allow" | "recheckEver
   /**
    * The maximum number of names for which this server repeats the query. Clients for further names wait. Default 1,000.
    *
-   * Their stores report `MailboxFull`, and keep retrying.
+   * The stores of the waiting clients report `MailboxFull`, and keep retrying.
    */
   readonly maxOpen?: number | undefined
   /**

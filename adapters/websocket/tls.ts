@@ -34,7 +34,7 @@ export interface Tls {
   /**
    * The certificate of the CA that signs the cluster's certificates.
    *
-   * It can be an intermediate CA. Include both CAs while you replace one.
+   * The CA can be an intermediate one. Include both CAs while you replace one.
    */
   readonly ca: string
   /**
